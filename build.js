@@ -16,7 +16,7 @@ async function buildProgram() {
   const outdir = mkdtempSync('dist/new-');
   try {
     await build({
-      entryPoints: { cli: 'src/cli/main.ts' },
+      entryPoints: { cli: 'src/cli/main.ts', 'read-manifests': 'src/git/reader/main.ts' },
       outdir,
       bundle: true,
       splitting: true,

@@ -1,195 +1,170 @@
-import { basename, dirname, join } from 'node:path';
-import { isScalar, parseAllDocuments, type Document, type Tags } from 'yaml';
 import * as z from 'zod';
-import { listNames } from '../core/text.ts';
-import { splitImage, splitName, type ManifestImage, type Release } from '../modules/contract/apps.ts';
-import { GitError, type Snapshot } from './repository.ts';
+import { explainError } from '../core/errors.ts';
+import { projectFile } from '../core/project-file.ts';
+import { listNames, safeText } from '../core/text.ts';
+import { splitImage, splitName, type Release } from '../modules/contract/apps.ts';
+import { GitError, LIMITS, runLimited, tooLarge } from './program.ts';
+import { isWithin, isYaml, PARSING, resolve } from './reader/contract.ts';
+import type { ImageLine, Manifest, Manifests, Tree } from './reader/contract.ts';
 
-type Files = Snapshot['files'];
-
-/** Where a manifest names an image. */
-export interface ImageLine extends ManifestImage {
-  /** From 1. */
-  number: number;
-  /** Of the image in the file's text; undefined when it isn't written out there, or is used elsewhere through an anchor. */
-  offset: number | undefined;
-  /** The kustomization that replaces this image; empty without one. */
-  overriddenIn: string;
+/** The manifests of one commit. */
+export interface Contents {
+  /** The text of each YAML file below `apps.git.path`, by its path in the repository. */
+  files: ReadonlyMap<string, string>;
+  /** The images of all Deployments, StatefulSets and DaemonSets in these files. */
+  lines: readonly ImageLine[];
+  /** The objects and users of each file that `lines` names. */
+  manifests: ReadonlyMap<string, Manifest>;
 }
 
-const KubernetesObject = z.looseObject({
-  kind: z.string(),
-  metadata: z.looseObject({ name: z.string(), namespace: z.string().optional() }),
-});
+const READER_LIMITS = { ...LIMITS, heapMegabytes: 512 };
 
-const Containers = z.array(z.object({ name: z.string(), image: z.string().optional() }));
-const Workload = z.object({ spec: z.object({ template: z.object({ spec: z.object({ containers: Containers }) }) }) });
+/** The check `drift` compares each app with each image, in the worker's own thread. */
+const IMAGES_MAX = 5000;
 
-const Kustomization = z.looseObject({
-  resources: z.array(z.string()).default([]),
-  bases: z.array(z.string()).default([]),
-  namespace: z.string().default(''),
-  images: z.array(z.object({ name: z.string() })).default([]),
-});
+/** Text from the repository, made fit for a message. */
+const quote = (text: string): string => safeText(text.slice(0, 300));
 
-/** kubectl reads YAML 1.1, but dates, times, `.` and `e1` are text to it. */
-function asInKubectl(tag: Tags[number]): Tags {
-  if (typeof tag === 'string' || tag.collection !== undefined) return [tag];
-  if (tag.tag.endsWith(':timestamp') || tag.format === 'TIME') return [];
-  return [
-    tag.tag.endsWith(':float') ? { ...tag, test: /^[-+]?(?:\d*\.\d+|\d+\.?)(?:e[-+]?\d+)?$/i, resolve: Number } : tag,
-  ];
-}
-
-/** `value` is undefined for a document that is invalid, such as a Helm template. */
-function readDocuments(text: string): { document: Document; value: unknown }[] {
-  const documents = parseAllDocuments(text, {
-    version: '1.1',
-    logLevel: 'silent',
-    customTags: (tags) => tags.flatMap(asInKubectl),
-  });
-  return documents.map((document) => {
-    try {
-      return { document, value: document.errors.length === 0 ? (document.toJS() as unknown) : undefined };
-    } catch {
-      return { document, value: undefined };
-    }
-  });
-}
-
-function listKustomizations(files: Files) {
-  return [...files]
-    .filter(([file]) => /^kustomization\.ya?ml$/.test(basename(file)))
-    .flatMap(([file, text]) => {
-      const { data } = Kustomization.safeParse(readDocuments(text)[0]?.value);
-      return data === undefined ? [] : { file, ...data };
-    });
-}
-
-/** The keys of a kustomization that leave an app's file as it is. */
-const HARMLESS = ['file', 'apiVersion', 'kind', 'metadata', 'resources', 'bases', 'namespace', 'images'];
-
-/** The kustomizations that include this file, at any depth. */
-function listOverlays(files: Files, file: string) {
-  const kustomizations = listKustomizations(files);
-  const included = new Set([file]);
-  for (const path of included) {
-    for (const { file: own, resources, bases } of kustomizations) {
-      if ([...resources, ...bases].some((resource) => join(dirname(own), resource, '.') === path))
-        included.add(dirname(own));
-    }
+/**
+ * Parses the files of a commit in a process of its own, which has limits for its time, memory and output. No shape of
+ * YAML can therefore stall the worker. Throws GitError.
+ */
+export async function readManifests(tree: Tree, limits = READER_LIMITS): Promise<Contents> {
+  const flags = ['--openssl-config=/dev/null', `--max-old-space-size=${limits.heapMegabytes}`];
+  const options = { input: JSON.stringify(tree), limits, env: {} };
+  const args = [...flags, projectFile('dist/read-manifests.js')];
+  const { code, exceeded, stdout, stderr } = await runLimited(process.execPath, args, options).catch(
+    (error: unknown) => {
+      const message = `Can't start the reader of the manifests: ${explainError(error)}`;
+      throw new GitError(message, { code: 'KEYBUZZ_GIT_FAILED', fix: '', cause: error });
+    },
+  );
+  if (code !== 0 || exceeded !== undefined) {
+    const output = stderr.split('\n');
+    const file = output.findLast((line) => line.startsWith(PARSING))?.slice(PARSING.length);
+    const error = output.find((line) => /^(?:FATAL ERROR|\w*Error)\b/.test(line)) ?? 'no error message';
+    const reason = {
+      seconds: `parsing took more than ${limits.seconds} s`,
+      outputMegabytes: `the manifests expand to more than ${limits.outputMegabytes} MB`,
+      failure: `the parser failed (${quote(error)})`,
+    }[exceeded ?? 'failure'];
+    throw tooLarge(file === undefined ? reason : `${reason}, and the last file was ${quote(file)}`);
   }
-  return kustomizations.filter((one) => included.has(dirname(one.file)));
+  const { lines, files } = JSON.parse(stdout.toString()) as Manifests;
+  if (lines.length > IMAGES_MAX) throw tooLarge(`it names ${lines.length} images, and the limit is ${IMAGES_MAX}`);
+  const own = tree.files.filter(([file]) => isYaml(file) && isWithin(resolve(tree.source.path), file));
+  return { files: new Map(own), lines, manifests: new Map(files) };
 }
 
-/** The namespaces into which Kustomize or Flux moves any manifests. */
-function listTargets(files: Files): string[] {
-  const ofFlux = [...files.values()].flatMap((text) => text.match(/(?<=targetNamespace: ["']?)[a-z0-9-]+/g) ?? []);
-  return [...listKustomizations(files).map(({ namespace }) => namespace), ...ofFlux];
-}
-
-const countLines = (text: string, offset: number): number => text.slice(0, offset).split('\n').length;
-
-function readImageLines(file: string, text: string): Omit<ImageLine, 'overriddenIn'>[] {
-  return readDocuments(text).flatMap(({ document, value }) => {
-    const [object, workload] = [KubernetesObject.safeParse(value).data, Workload.safeParse(value).data];
-    if (object === undefined || workload === undefined) return [];
-    const { name, namespace = '' } = object.metadata;
-    return workload.spec.template.spec.containers.flatMap(({ name: container, image }, index) => {
-      if (image === undefined || /[{$]/.test(image)) return [];
-      const node = document.getIn(['spec', 'template', 'spec', 'containers', index, 'image'], true);
-      const [start = 0, end = 0] = (isScalar(node) ? node.range : document.range) ?? [];
-      const found = isScalar(node) && node.anchor === undefined ? text.slice(start, end).indexOf(image) : -1;
-      const offset = found < 0 ? undefined : start + found;
-      const number = countLines(text, offset ?? start);
-      return { file, kind: object.kind, namespace, name, container, image, number, offset };
-    });
-  });
-}
-
-/** The monitor asks twice a minute, and the branch seldom moves. */
-const parsed = new WeakMap<Files, ImageLine[]>();
-
-/** The images of all Deployments, StatefulSets and DaemonSets in these files. */
-export function listImageLines(files: Files): ImageLine[] {
-  const known = parsed.get(files);
-  if (known !== undefined) return known;
-  const kustomizations = listKustomizations(files);
-  const lines = [...files]
-    .flatMap(([file, text]) => (text.includes('containers') ? readImageLines(file, text) : []))
-    .map((line) => {
-      const { repository } = splitImage(line.image);
-      const beside = kustomizations.find(({ file, namespace }) => namespace && dirname(file) === dirname(line.file));
-      const override = kustomizations.find(({ images }) => images.some(({ name }) => name === repository));
-      return { ...line, namespace: beside?.namespace ?? line.namespace, overriddenIn: override?.file ?? '' };
-    });
-  parsed.set(files, lines);
-  return lines;
-}
-
-const locate = ({ file, number }: Pick<ImageLine, 'file' | 'number'>): string => `${file}:${number}`;
+const locate = ({ file, number }: ImageLine): string => `${quote(file)}:${number}`;
 
 function refusal(message: string, fix = 'Change the image in Git yourself.'): GitError {
   return new GitError(message, { code: 'KEYBUZZ_GIT_IMAGE_UNKNOWN', fix });
 }
 
-/** Lists places only: their text may be anything. */
-function refuseMissing(files: Files, app: string, repository: string): GitError {
-  const places = [...files].flatMap(([file, text]) =>
-    text.split('\n').flatMap((line, at) => (line.includes(repository) ? locate({ file, number: at + 1 }) : [])),
-  );
+/** Names files only, because their text may be anything. */
+function refuseMissing({ files }: Contents, app: string, repository: string): GitError {
+  const places = [...files].flatMap(([file, text]) => (text.includes(repository) ? quote(file) : []));
   const missing = `No manifest in Git names the image of ${app}.`;
   if (places.length === 0) return refusal(missing, 'Add its Deployment below apps.git.path of platform.yaml.');
-  return refusal(`${missing} It is only in ${listNames(places)}, as a Helm or Kustomize value or for another app.`);
+  return refusal(
+    `${missing} It is only in ${listNames(places)}, as a Helm or Kustomize value, for another app, or in invalid YAML.`,
+  );
 }
 
-/** The one line that names the image of a release, and that of no other app. Throws GitError with what it has found instead. */
-export function findImageLine(
-  files: Files,
-  release: Pick<Release, 'app' | 'container' | 'to' | 'namesakes'>,
-): ImageLine {
-  const { app, container, namesakes } = release;
+/** What `findImageLine` needs to know about a release. */
+type Wanted = Pick<Release, 'app' | 'container' | 'to' | 'namesakes' | 'applier'>;
+
+/**
+ * Why a commit to this line may change another app, as a clause. Undefined if the line's file is deployed in one way
+ * only, and that way leads to the app of the release. `named` has all lines for apps of that name.
+ */
+function findSharing(contents: Contents, line: ImageLine, release: Wanted, named: ImageLine[]): string | undefined {
+  const { namespace, name } = splitName(release.app);
+  const { chain = [], fork = [] } = contents.manifests.get(line.file) ?? {};
+  if (fork.length > 0) return `it is used by ${listNames(fork.map(quote))}`;
+  const isPlaced = line.namespace !== '' || chain.some((user) => user.namespace !== '');
+  for (const user of chain) {
+    const usedBy = `it is used by ${quote(user.name)}`;
+    const target = isPlaced ? user.namespace : user.defaultNamespace;
+    if (user.doubt !== '') return `${usedBy}, and ${quote(user.doubt)}`;
+    if (target !== '' && target !== namespace) return `${usedBy}, for the namespace ${quote(target)}`;
+    if (user.isController && release.applier === '') return `${usedBy}, which does not manage ${release.app}`;
+  }
+  // Only the cluster shows a user that is defined outside of the repository.
+  const namesake = release.namesakes.find((other) => !named.some((one) => one.namespace === other));
+  if (line.namespace !== '' || namesake === undefined) return undefined;
+  return `it names no namespace, and ${namesake}/${name} has no manifest of its own`;
+}
+
+/** The one line that names the image of a release, and that of no other app. Throws GitError if there is none. */
+export function findImageLine(contents: Contents, release: Wanted): ImageLine {
+  const { app, container } = release;
   const { namespace, name } = splitName(app);
   const { repository } = splitImage(release.to);
-  const named = listImageLines(files).filter(
+  const named = contents.lines.filter(
     (one) => one.kind === 'Deployment' && one.name === name && one.container === container,
   );
   const lines = named.filter((one) => one.namespace === namespace || one.namespace === '');
   const [line] = lines;
-  if (line === undefined) throw refuseMissing(files, app, repository);
+  if (line === undefined) throw refuseMissing(contents, app, repository);
   if (lines.length > 1)
     throw refusal(`Several lines in Git name the image of ${app}: ${listNames(lines.map(locate))}.`);
-  if (line.overriddenIn !== '') throw refusal(`The image of ${app} is a Kustomize value, in ${line.overriddenIn}.`);
+  // The approval, or the lack of one, is for one app.
+  const sharing = findSharing(contents, line, release, named);
+  if (sharing !== undefined) {
+    throw refusal(
+      `A commit to ${quote(line.file)} may change more than ${app}: ${sharing}.`,
+      `Give ${app} a manifest that names its namespace and that nothing else uses, or change the image in Git yourself.`,
+    );
+  }
+  if (line.overriddenIn !== '')
+    throw refusal(`The image of ${app} is a Kustomize value, in ${quote(line.overriddenIn)}.`);
   if (line.offset === undefined) throw refusal(`The image of ${app} uses a YAML anchor, at ${locate(line)}.`);
   if (splitImage(line.image).repository !== repository) {
     throw refusal(`${locate(line)} names another repository than ${repository}, which ${app} runs.`);
   }
-  // The approval, or the lack of one, is for one namespace.
-  const unlisted = namesakes.filter((other) => !named.some((one) => one.namespace === other));
-  const sharing = [
-    ...listOverlays(files, line.file).map((overlay) => overlay.namespace),
-    ...unlisted.filter((other) => line.namespace === '' || listTargets(files).includes(other)),
-  ].find((other) => other !== '' && other !== namespace);
-  if (sharing === undefined) return line;
-  const fix = 'Give each of the two a manifest that names its namespace.';
-  throw refusal(`${locate(line)} may also be the image of ${sharing}/${name}.`, fix);
+  // Decoding has replaced each invalid byte with this character, so a commit would change those bytes too.
+  if (`${line.file}${contents.files.get(line.file) ?? ''}`.includes('\uFFFD')) {
+    throw refusal(`${quote(line.file)} is not valid UTF-8.`, 'Convert it in Git, then try again.');
+  }
+  return line;
 }
 
 /** The text of the line's file with another image. Quotes, comments and line ends stay. */
-export function replaceImage(files: Files, { file, offset = 0, image }: ImageLine, to: string): string {
+export function replaceImage({ files }: Contents, { file, offset = 0, image }: ImageLine, to: string): string {
   const text = files.get(file) ?? '';
   return text.slice(0, offset) + to + text.slice(offset + image.length);
 }
 
+/** kubectl unpacks whatever has `items`, which would hide Secrets and repeated objects from `toList`. */
+const KubernetesObject = z.looseObject({
+  kind: z.string(),
+  metadata: z.looseObject({ name: z.string(), namespace: z.string().default('') }),
+  items: z.never().optional(),
+});
+
+interface Workload {
+  spec: { template: { spec: { containers: { image: string }[] } } };
+}
+
 /**
- * The objects of the line's file with another image, as a List for kubectl. Secrets are left out: in Git they are encrypted or
- * placeholders. Throws GitError unless the file can be applied on its own.
+ * The objects of the line's file with the image of the release, as a List for kubectl. Secrets are left out, because in
+ * Git they are encrypted or placeholders. Throws GitError unless the file can be applied on its own.
  */
-export function toList(files: Files, line: ImageLine, to: string): object {
-  const overlay = listOverlays(files, line.file).find((one) => Object.keys(one).some((key) => !HARMLESS.includes(key)));
-  if (overlay !== undefined) throw refusal(`${line.file} can't be applied without the changes of ${overlay.file}.`);
-  const values = readDocuments(replaceImage(files, line, to)).flatMap(({ value }) => (value === null ? [] : [value]));
-  const { data: items } = z.array(KubernetesObject).safeParse(values);
-  if (items === undefined) throw refusal(`${line.file} is not a valid manifest.`, 'Correct it in Git, then try again.');
-  return { apiVersion: 'v1', kind: 'List', items: items.filter(({ kind }) => kind !== 'Secret') };
+export function toList({ manifests }: Contents, line: ImageLine, { app, to }: Pick<Release, 'app' | 'to'>): object {
+  const file = quote(line.file);
+  const { chain = [], objects = 'null' } = manifests.get(line.file) ?? {};
+  const overlay = chain.find(({ isPatching }) => isPatching);
+  if (overlay !== undefined) throw refusal(`${file} can't be applied without the changes of ${quote(overlay.name)}.`);
+  const values = JSON.parse(objects) as Workload[];
+  const { data } = z.array(KubernetesObject).safeParse(values);
+  const fix = 'Correct it in Git, then try again.';
+  if (data === undefined) throw refusal(`${file} is not a valid manifest.`, fix);
+  // kubectl would apply both, but the plan would only show the last.
+  const names = data.map(({ kind, metadata }) => [kind, metadata.namespace || splitName(app).namespace, metadata.name]);
+  if (new Set(names.map(String)).size < names.length) throw refusal(`${file} defines an object twice.`, fix);
+  const container = values[line.position[0]]?.spec.template.spec.containers[line.position[1]];
+  if (container !== undefined) container.image = to;
+  return { apiVersion: 'v1', kind: 'List', items: values.filter((_, index) => data[index]?.kind !== 'Secret') };
 }

@@ -1,25 +1,20 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text as readText } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
-import { KeybuzzError } from '../core/errors.ts';
+import { readField } from '../core/errors.ts';
 import { redactText } from '../core/secret-shapes.ts';
 import { safeText } from '../core/text.ts';
 import type { Platform } from '../inventory/index.ts';
-
-/** Git has failed, or the repository is not as a release needs it. */
-export class GitError extends KeybuzzError {}
+import { readManifests, type Contents } from './manifests.ts';
+import { GitError, LIMITS, runLimited, TOO_LARGE, tooLarge } from './program.ts';
+import { CONTROLLER_KIND, isChart, isKustomization, isWithin, isYaml, resolve, type Tree } from './reader/contract.ts';
 
 /** The branch at one commit. */
-export interface Snapshot {
+export interface Snapshot extends Contents {
   commit: string;
-  /** The text of each YAML file below the configured path, by its path in the repository. */
-  files: ReadonlyMap<string, string>;
   /** The messages of KeyBuzz's own commits, the newest first. */
   messages: readonly string[];
 }
@@ -46,59 +41,114 @@ export interface Repository {
 /** The start of a line in each of our commit messages. */
 export const RUN_TRAILER = 'KeyBuzz-Run: ';
 
-const TIMEOUT_SECONDS = 30;
 const PEEK_SECONDS = 5;
 const PUSHES_MAX = 5;
 /** How many commits are fetched: a rollback looks for its release among them. */
 const DEPTH = 1000;
 
-/** A link must not lead us to the worker's own files, and the only byte that changes is one that we change. */
-const OPTIONS = ['core.symlinks=false', 'core.autocrlf=false', 'gc.autoDetach=false'].flatMap((one) => ['-c', one]);
+/** How many files of a commit are read at most. */
+const FILES_MAX = 20_000;
+
+const LINK_MODE = '120000';
+
+/** An entry of `git ls-tree -z` for a file or link. No tool can check out a path that is much longer. */
+const TREE_ENTRY = /(?<=^|\0)(\d+) blob (\w+)\t([^\0]{1,1024})\0/g;
 
 /** What the server has said, or else Git's first complaint. */
 function findComplaint(stderr: string): string {
-  const lines = stderr.split('\n').map((line) => line.trim());
+  const lines = stderr
+    .slice(0, 10_000)
+    .split('\n')
+    .map((line) => line.trim());
   const remote = lines.flatMap((line) => /^remote: +(?:error: )?(.+)/.exec(line)?.[1] ?? []);
   const complaint = remote.join(' ') || (lines.find((line) => !/^(?:$|To |hint:|warning:)/i.test(line)) ?? '');
   return redactText(safeText(complaint.replace(/^fatal: |\.$/g, ''))).slice(0, 300);
 }
 
-async function runGit(directory: string, args: string[], failure = { what: 'Git failed', fix: '' }): Promise<string> {
+interface GitOptions {
+  input?: string;
+  /** The start of the message after a failure, and the fix. */
+  failure?: { what: string; fix: string };
+  /** The exit codes that mean success. */
+  codes?: number[];
+}
+
+async function runGitForBytes(directory: string, args: string[], options: GitOptions = {}): Promise<Buffer> {
+  const { input = '', failure = { what: 'Git failed', fix: '' }, codes = [0] } = options;
   const fail = (why: string) =>
     new GitError(`${failure.what}: ${why}.`, { code: 'KEYBUZZ_GIT_FAILED', fix: failure.fix });
-  // In a session of their own, git and ssh can't ask for a password, and can be killed together.
-  const git = spawn('git', ['-C', directory, ...OPTIONS, ...args], {
-    detached: true,
-    stdio: ['ignore', 'pipe', 'pipe'],
+  const all = ['-C', directory, '-c', 'gc.autoDetach=false', ...args];
+  const { code, exceeded, stdout, stderr } = await runLimited('git', all, { input }).catch((error: unknown) => {
+    throw fail(readField(error, 'code') === 'ENOENT' ? "git is not installed on the worker's machine" : String(error));
   });
-  const closed = once(git, 'close', { signal: AbortSignal.timeout(TIMEOUT_SECONDS * 1000) }).catch(() => {
-    if (git.pid === undefined) throw fail("git is not installed on the worker's machine");
-    if (git.exitCode === null) process.kill(-git.pid);
-    throw fail(`no response within ${TIMEOUT_SECONDS} s`);
-  });
-  const [stdout, stderr] = await Promise.all([readText(git.stdout), readText(git.stderr), closed]);
-  if (git.exitCode !== 0) throw fail(findComplaint(stderr));
+  if (exceeded === 'seconds') throw fail(`no response within ${LIMITS.seconds} s`);
+  if (exceeded !== undefined) throw tooLarge(`git ${args[0] ?? ''} printed more than ${LIMITS.outputMegabytes} MB`);
+  if (code === null || !codes.includes(code)) throw fail(findComplaint(stderr));
   return stdout;
 }
 
-async function checkOut(directory: string, commit: string, path: string): Promise<Snapshot> {
-  const list = async (...args: string[]) => (await runGit(directory, args)).split('\0').filter(Boolean);
-  await runGit(directory, ['checkout', '--quiet', '--force', commit]);
-  const files = new Map<string, string>();
-  for (const file of await list('ls-files', '-z', '--', path)) {
-    if (/\.ya?ml$/.test(file)) files.set(file, await readFile(join(directory, file), 'utf8'));
+async function runGit(directory: string, args: string[], options?: GitOptions): Promise<string> {
+  return (await runGitForBytes(directory, args, options)).toString();
+}
+
+/**
+ * Reads the manifests below `apps.git.path`, and all that may use them from anywhere in the repository. No file is ever
+ * checked out, so links, attributes and files that we don't need can't affect the worker's machine.
+ */
+async function readFiles(directory: string, commit: string, source: Tree['source']): Promise<Tree> {
+  const listing = await runGit(directory, ['ls-tree', '-r', '-z', commit]);
+  const search = ['grep', '-lzE', '--no-color', CONTROLLER_KIND.source, commit, '--', '*.yaml', '*.yml'];
+  const controllers = new Set((await runGit(directory, search, { codes: [0, 1] })).split('\0'));
+  const path = resolve(source.path);
+  const entries = [];
+  for (const [, mode, id = '', file = ''] of listing.matchAll(TREE_ENTRY)) {
+    const isUser = mode === LINK_MODE || isKustomization(file) || isChart(file) || controllers.has(`${commit}:${file}`);
+    if (isUser || (isYaml(file) && isWithin(path, file))) entries.push({ mode, id, file });
+    if (entries.length > FILES_MAX) throw tooLarge(`it has more than ${FILES_MAX} manifests, overlays and links`);
   }
-  return { commit, files, messages: await list('log', '-z', '--format=%B', `--grep=^${RUN_TRAILER}`) };
+  const input = entries.map(({ id }) => `${id}\n`).join('');
+  const blobs = await runGitForBytes(directory, ['cat-file', '--batch=%(objectsize)'], { input });
+  const tree: Tree = { source, files: [], links: [] };
+  let offset = 0;
+  for (const { mode, file } of entries) {
+    // Each blob is its size, a line end, its bytes and another line end.
+    const start = blobs.indexOf('\n', offset) + 1;
+    const end = start + Number(blobs.toString('utf8', offset, start));
+    if (Number.isNaN(end)) throw new GitError('The clone lacks a file.', { code: 'KEYBUZZ_GIT_FAILED', fix: '' });
+    (mode === LINK_MODE ? tree.links : tree.files).push([file, blobs.toString('utf8', start, end)]);
+    offset = end + 1;
+  }
+  return tree;
+}
+
+async function readSnapshot(directory: string, commit: string, source: Tree['source']): Promise<Snapshot> {
+  const contents = await readManifests(await readFiles(directory, commit, source));
+  const log = ['log', '-z', '--format=%B', `--max-count=${DEPTH}`, `--grep=^${RUN_TRAILER}`, commit, '--'];
+  return { ...contents, commit, messages: (await runGit(directory, log)).split('\0').filter(Boolean) };
 }
 
 async function commitEdit(directory: string, parent: string, { file, text, message }: Edit): Promise<string> {
-  await runGit(directory, ['checkout', '--quiet', '--force', parent]);
-  await writeFile(join(directory, file), text);
+  await runGit(directory, ['update-ref', '--no-deref', 'HEAD', parent]);
+  await runGit(directory, ['read-tree', parent]);
+  const [mode = ''] = (await runGit(directory, ['--literal-pathspecs', 'ls-tree', parent, '--', file])).split(' ');
+  const blob = (await runGit(directory, ['hash-object', '-w', '--stdin'], { input: text })).trim();
+  await runGit(directory, ['update-index', '--cacheinfo', `${mode},${blob},${file}`]);
   // A server may only accept the address of its own account.
   const email = (await runGit(directory, ['config', '--default=keybuzz@localhost', 'user.email'])).trim();
   const author = ['-c', 'user.name=KeyBuzz', '-c', `user.email=${email}`];
-  await runGit(directory, [...author, '--literal-pathspecs', 'commit', '--quiet', '--message', message, '--', file]);
+  await runGit(directory, [...author, 'commit', '--quiet', '--message', message]);
   return (await runGit(directory, ['rev-parse', 'HEAD'])).trim();
+}
+
+/** Fetches the branch, and returns its newest commit. */
+async function fetchNewest(directory: string, url: string, branch: string): Promise<string> {
+  await runGit(directory, ['fetch', '--quiet', `--depth=${DEPTH}`, url, `+refs/heads/${branch}:refs/newest`], {
+    failure: {
+      what: `Can't read the branch ${branch} of ${url}`,
+      fix: "Check apps.git in platform.yaml, and that the worker's user can clone it.",
+    },
+  });
+  return (await runGit(directory, ['rev-parse', 'refs/newest'])).trim();
 }
 
 async function giveUpOn(url: string): Promise<never> {
@@ -111,28 +161,32 @@ export function openRepository({ url, branch, path }: NonNullable<Platform['git'
   const queue = new PQueue({ concurrency: 1 });
   let directory = '';
   let last: Snapshot | undefined;
+  /** The last commit that exceeded a limit. */
+  let refused: { commit: string; error: GitError } | undefined;
   let peeked: Promise<Snapshot> | undefined;
 
   async function discard(): Promise<void> {
     if (directory !== '') await rm(directory, { recursive: true, force: true });
   }
 
-  async function fetch(): Promise<Snapshot> {
+  async function fetch({ isCheck } = { isCheck: false }): Promise<Snapshot> {
+    let commit = '';
     try {
       if (!existsSync(directory)) {
         directory = await mkdtemp(join(tmpdir(), 'keybuzz-git-'));
         await runGit(directory, ['init', '--quiet']);
       }
-      await runGit(directory, ['fetch', '--quiet', `--depth=${DEPTH}`, url, `+refs/heads/${branch}:refs/newest`], {
-        what: `Can't read the branch ${branch} of ${url}`,
-        fix: "Check apps.git in platform.yaml, and that the worker's user can clone it.",
-      });
-      const commit = (await runGit(directory, ['rev-parse', 'refs/newest'])).trim();
-      if (last?.commit !== commit) last = await checkOut(directory, commit, path);
+      commit = await fetchNewest(directory, url, branch);
+      // Checks come twice a minute, so they don't read a refused commit again. A release does, because the machine may
+      // only have been busy.
+      if (isCheck && refused?.commit === commit) throw refused.error;
+      if (last?.commit !== commit) last = await readSnapshot(directory, commit, { url, branch, path });
+      refused = undefined;
       return last;
     } catch (error) {
+      if (error instanceof GitError && error.code === TOO_LARGE) refused = { commit, error };
       // The clone itself may be damaged, as by a cleaner of temporary files.
-      await discard();
+      else await discard();
       throw error;
     }
   }
@@ -146,8 +200,10 @@ export function openRepository({ url, branch, path }: NonNullable<Platform['git'
       const own = await commitEdit(directory, parent, edit);
       try {
         await runGit(directory, ['push', '--quiet', url, `${own}:refs/heads/${branch}`], {
-          what: `The push to ${branch} was refused`,
-          fix: `Let the worker's user push to ${branch}, then try again.`,
+          failure: {
+            what: `The push to ${branch} was refused`,
+            fix: `Let the worker's user push to ${branch}, then try again.`,
+          },
         });
         return own;
       } catch (error) {
@@ -159,9 +215,9 @@ export function openRepository({ url, branch, path }: NonNullable<Platform['git'
   }
 
   return {
-    fetch: () => queue.add(fetch),
+    fetch: () => queue.add(() => fetch()),
     peek() {
-      peeked ??= queue.add(fetch).finally(() => (peeked = undefined));
+      peeked ??= queue.add(() => fetch({ isCheck: true })).finally(() => (peeked = undefined));
       return Promise.race([peeked, giveUpOn(url)]);
     },
     commit: (makeEdit) => queue.add(() => commit(makeEdit)),

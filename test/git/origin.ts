@@ -25,6 +25,15 @@ export function openOrigin() {
       git(clone, 'commit', `--message=Edit ${file}`);
       git(clone, 'push', 'origin', 'HEAD:main');
     },
+    /** Pushes an entry that is no regular file. `content` is the target of a link, or the commit of a submodule. */
+    pushEntry(mode: '120000' | '160000', file: string, content: string): void {
+      git(clone, 'pull', '--ff-only', 'origin', 'main');
+      writeFileSync(join(directory, 'blob'), content);
+      const id = mode === '160000' ? content : git(clone, 'hash-object', '-w', join(directory, 'blob')).trim();
+      git(clone, 'update-index', '--add', '--cacheinfo', `${mode},${id},${file}`);
+      git(clone, 'commit', `--message=Add ${file}`);
+      git(clone, 'push', 'origin', 'HEAD:main');
+    },
     read: (file: string): string => git(url, 'show', `main:${file}`),
     /** The newest commits in this format of `git log`, the newest first. */
     log: (count: number, format = '%s'): string[] =>

@@ -56,6 +56,7 @@ const TREE: readonly string[] = [
   'ssh/protocol',
   'hetzner',
   'git',
+  'git/reader',
   'modules/contract',
   'config',
   'process',

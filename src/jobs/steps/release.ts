@@ -1,9 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConfigError, readField } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
-import { findImageLine, listImageLines, replaceImage, toList, type ImageLine } from '../../git/manifests.ts';
-import { GitError, RUN_TRAILER, type Edit, type Repository, type Snapshot } from '../../git/repository.ts';
-import { GIT, nameVersion, type Release } from '../../modules/contract/apps.ts';
+import { findImageLine, replaceImage, toList, type Contents } from '../../git/manifests.ts';
+import { GitError } from '../../git/program.ts';
+import type { ImageLine } from '../../git/reader/contract.ts';
+import { RUN_TRAILER, type Edit, type Repository, type Snapshot } from '../../git/repository.ts';
+import { GIT, Image, nameVersion, splitImage, type Release } from '../../modules/contract/apps.ts';
 import type { HostAnswer } from '../../modules/contract/checks.ts';
 import type { GitStep, Inputs, ScriptStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
@@ -22,23 +24,35 @@ export function requireRepository({ git }: WorkerContext): Repository {
 
 export const isThroughGit = ({ plan }: RunState): boolean => plan.steps.some(({ kind }) => kind === 'git');
 
-const RELEASE_TRAILER = /^KeyBuzz-Release: (?<app>\S+) (?<container>\S+) (?<from>\S+) (?<to>\S+)$/m;
+const RELEASE_TRAILER = /^KeyBuzz-Release: (?<app>\S{1,317}) (?<container>\S{1,63}) (?<from>\S+) (?<to>\S+)$/m;
+
+/**
+ * The release that a commit message records, if any. Whoever can push can write such a message. The plan of a rollback
+ * only shows tags and digests, so a record that leads to another image repository is ignored.
+ */
+function readRecord(message: string): object[] {
+  const record = RELEASE_TRAILER.exec(message)?.groups ?? {};
+  const [from, to] = [Image.safeParse(record.from).data, Image.safeParse(record.to).data];
+  return from !== undefined && to !== undefined && splitImage(from).repository === splitImage(to).repository
+    ? [record]
+    : [];
+}
 
 /** The input GIT of release-app.sh: our earlier releases, and with `release` the file that is ours to apply. */
-export function formatGitInput({ files, messages }: Snapshot, release?: Release): string {
-  const history = messages.map((message) => RELEASE_TRAILER.exec(message)?.groups).filter(Boolean);
+export function formatGitInput(head: Snapshot, release?: Release): string {
+  const history = head.messages.flatMap(readRecord);
   if (release?.applier !== '') return JSON.stringify({ history });
-  const line = findImageLine(files, release);
-  return JSON.stringify({ history, manifest: toList(files, line, release.to) });
+  return JSON.stringify({ history, manifest: toList(head, findImageLine(head, release), release) });
 }
 
 /** Identifies all that applying the line's file would set, besides the image. */
-export const hashFile = ({ files }: Snapshot, line: ImageLine): string => sha256(replaceImage(files, line, ''));
+export const hashFile = (head: Contents, line: ImageLine): string => sha256(replaceImage(head, line, ''));
 
 /** The line of a release. Throws GitError if it is no longer what was approved; `image` is what it may name besides `to`. */
 function findApprovedLine(head: Snapshot, release: Release, image: string | undefined): ImageLine {
-  const line = findImageLine(head.files, release);
-  const isSameFile = release.applier !== '' || hashFile(head, line) === release.git?.hash;
+  const line = findImageLine(head, release);
+  const isSameFile =
+    line.file === release.git?.file && (release.applier !== '' || hashFile(head, line) === release.git.hash);
   if (isSameFile && [image, release.to].includes(line.image)) return line;
   throw new GitError(`Someone else has changed ${line.file} since the plan.`, {
     code: 'KEYBUZZ_PLAN_OUTDATED',
@@ -83,13 +97,13 @@ function editForRelease(head: Snapshot, state: RunState, release: Release): Edit
   // What a rollback ends, if it never got to serve, is nothing to go back to.
   const history = release.fallback === to ? [] : [`KeyBuzz-Release: ${app} ${container} ${from} ${to}`];
   const message = [subject, '', ...describePeople(state), ...history].join('\n');
-  return { file: line.file, text: replaceImage(head.files, line, to), message };
+  return { file: line.file, text: replaceImage(head, line, to), message };
 }
 
 function editForRevert(head: Snapshot, state: RunState, release: Release): Edit | undefined {
   const isCommitted = findStep(state, 'commit')?.hosts[0]?.status === 'ok';
   if (!isCommitted && !hasCommitOf(head, state)) return undefined;
-  const line = findImageLine(head.files, release);
+  const line = findImageLine(head, release);
   const fallback = release.git?.fallback ?? release.fallback;
   if (line.image === fallback) return undefined;
   if (line.image !== release.to) {
@@ -100,7 +114,7 @@ function editForRevert(head: Snapshot, state: RunState, release: Release): Edit 
   }
   const subject = `Revert the release of ${release.app} ${nameVersion(release.to)}`;
   const message = [subject, '', ...describePeople(state)].join('\n');
-  return { file: line.file, text: replaceImage(head.files, line, fallback), message };
+  return { file: line.file, text: replaceImage(head, line, fallback), message };
 }
 
 /** A short outage of the server must not leave a bad version in Git. */
@@ -136,7 +150,7 @@ export async function askGit({ git }: WorkerContext): Promise<HostAnswer[]> {
   if (git === undefined) return [];
   const answer = { host: GIT, facts: {}, checks: [], reason: '' };
   try {
-    const lines = listImageLines((await git.peek()).files).filter(({ overriddenIn }) => overriddenIn === '');
+    const lines = (await git.peek()).lines.filter(({ overriddenIn }) => overriddenIn === '');
     return [{ ...answer, outcome: 'ok', facts: { images: JSON.stringify(lines) } }];
   } catch (error) {
     if (!(error instanceof GitError)) throw error;

@@ -1,5 +1,5 @@
 import { findImageLine } from '../../git/manifests.ts';
-import { GitError } from '../../git/repository.ts';
+import { GitError } from '../../git/program.ts';
 import { GIT, nameVersion, Release } from '../../modules/contract/apps.ts';
 import type { Inputs, ScriptStep } from '../../modules/contract/plan.ts';
 import { hasTouched } from '../run/next-action.ts';
@@ -41,7 +41,7 @@ async function previewThroughGit(job: PreviewJob, step: ScriptStep): Promise<Rel
   const found = await askAnyMaster(job, step, { GIT: formatGitInput(head) }, job.state.preview);
   if (found.release === undefined) return found;
   const { current, to, fallback, isRunning, applier } = found.release;
-  const line = findImageLine(head.files, found.release);
+  const line = findImageLine(head, found.release);
   const { file, image } = line;
   if (isRunning && image === current) return { ...NOTHING, release: found.release };
   const isAhead = ![current, to].includes(image);

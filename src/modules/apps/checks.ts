@@ -1,4 +1,4 @@
-import { count } from '../../core/text.ts';
+import { count, safeText } from '../../core/text.ts';
 import { nameVersion, splitName, type AppSummary, type ManifestImage } from '../contract/apps.ts';
 import { testEach, type Check } from '../shared/checks.ts';
 import { cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
@@ -128,18 +128,22 @@ const tls: Check<State> = {
 /** The lines for an app. Those without a namespace count unless others name its own, or another app has its name. */
 function listLines(app: AppSummary, all: readonly AppSummary[], images: readonly ManifestImage[]): ManifestImage[] {
   const { namespace, name } = splitName(app.name);
-  const named = images.filter((one) => one.kind === app.kind && one.name === name && one.container in app.images);
+  const named = images.filter(
+    (one) => one.kind === app.kind && one.name === name && Object.hasOwn(app.images, one.container),
+  );
   const own = named.filter((one) => one.namespace === namespace);
   const hasNamesake = all.some((other) => other !== app && other.kind === app.kind && other.name.endsWith(`/${name}`));
   return own.length > 0 || hasNamesake ? own : named.filter((one) => one.namespace === '');
 }
 
 function testDrift({ name, images }: AppSummary, lines: readonly ManifestImage[]): Findings {
-  return lines.map(({ container, image, file }) => {
-    const live = images[container] ?? '';
-    if (lines.some((one) => one.container === container && one.image === live)) return [];
+  // One warning for each container, however often the repository repeats its manifest.
+  return Object.entries(images).map(([container, live]) => {
+    const own = lines.filter((one) => one.container === container);
+    if (own[0] === undefined || own.some((one) => one.image === live)) return [];
+    const { file, image } = own[0];
     const show = nameVersion(live) === nameVersion(image) ? String : nameVersion;
-    return warn(`${name} runs ${show(live)}, but ${file} in Git names ${show(image)}`);
+    return warn(`${name} runs ${show(live)}, but ${safeText(file)} in Git names ${show(image)}`);
   });
 }
 

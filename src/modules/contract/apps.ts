@@ -60,8 +60,8 @@ export const AppDetails = AppSummary.extend({
 });
 export type AppDetails = z.infer<typeof AppDetails>;
 
-/** It is written into YAML and commit messages. */
-const Image = z.string().regex(/^\w[\w.:/@-]*$/);
+/** The name of an image. It is safe to write into YAML and commit messages. */
+export const Image = z.string().regex(/^\w[\w.:/@-]{0,511}$/);
 const Name = z.string().regex(/^[a-z0-9][a-z0-9./-]*$/);
 
 /** What the preview of a release, rollback or restart has found. In a restart, all images are the same. */

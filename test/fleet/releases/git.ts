@@ -101,6 +101,15 @@ export function describeGit(open: () => Shop): void {
       expect((await shop.type('release dev/wide 1.1')).shown).toContain('deployment/other, which would not be watched');
     });
 
+    itLong('refuses a file that an overlay of production also uses, and commits nothing', async () => {
+      const text = await install('shared', { namespace: 'dev' });
+      origin.push('k8s/dev/kustomization.yaml', 'resources: [../shared.yaml]');
+      origin.push('prod/kustomization.yaml', '{ resources: [../k8s/shared.yaml], namePrefix: prod- }');
+      const { ending } = await shop.type('release dev/shared 1.1');
+      expect(ending?.reason).toContain('it is used by k8s/dev/kustomization.yaml and prod/kustomization.yaml');
+      expect(origin.read(fileOf('shared'))).toBe(text);
+    });
+
     itLong("undoes the file's other changes, too, and leaves Secrets alone", async () => {
       const text = await install('rewired');
       const metadata = { name: 'database', namespace: 'shop' };

@@ -96,6 +96,17 @@ describe('the checks of apps', () => {
     expect(notPassing(answers, { ...inventory, platform })).toEqual(noticed);
   });
 
+  it('warns once of a drift, however often the repository repeats the manifest', () => {
+    const inventory = bareInventory();
+    const platform = { ...inventory.platform, git: { url: '/origin', branch: 'main', path: '.' } };
+    const line = { kind: 'Deployment', namespace: 'shop', name: 'api', container: 'web', image: 'registry.test/api:2' };
+    const facts = { images: JSON.stringify(['a.yaml', 'b.yaml'].map((file) => ({ ...line, file }))) };
+    const answers = everywhere(appFact());
+    answers.push({ host: 'git', outcome: 'ok', facts, checks: [], reason: '' });
+    const drift = assessAnswers(answers, { ...inventory, platform }).find(({ check }) => check === 'drift');
+    expect(drift?.text).toBe('shop/api runs 1.8, but a.yaml in Git names 2');
+  });
+
   it('does not pass when nothing was deployed', () => {
     const none = ['deployment.platform', 'endpoints.platform', 'own.configuration'].map((key) => [key, 'none']);
     const failing = notPassing(everywhere(Object.fromEntries(none) as Record<string, string>));
