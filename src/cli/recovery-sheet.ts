@@ -1,12 +1,9 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { chmod, chown, mkdtemp } from 'node:fs/promises';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { CommandError, ConfigError, RefusedError } from '../core/errors.ts';
+import { CommandError, RefusedError } from '../core/errors.ts';
 import { sha256 } from '../core/hash.ts';
 import { OFF_SITE, OWN_STATE } from '../modules/backup/sources.ts';
-import { runProgram } from '../process/program.ts';
-import { findUser, RESTORE_USER } from '../setup/users.ts';
+import { runProgram, type ProgramOptions } from '../process/program.ts';
 
 /** `deploy backup` writes the first, and its checks read the second. */
 const SHEET_FILE = '/etc/keybuzz-backup/repositories.ini';
@@ -53,42 +50,18 @@ export function parseSheet(text: string): Sheet {
   return { own, offSite: sections.get(OFF_SITE) };
 }
 
-async function findRestoreUser() {
-  const user = await findUser(RESTORE_USER);
-  if (user !== undefined) return user;
-  const fix = 'Run `keybuzz setup`, then try again.';
-  throw new ConfigError(`The user ${RESTORE_USER} is missing.`, { code: 'KEYBUZZ_NOT_SET_UP', fix });
-}
+/** Runs a command of restic that only reads its repository, and returns the output. Throws ExternalError. */
+export type Restic = (args: string[], options?: ProgramOptions) => Promise<string>;
 
 /**
- * Runs a command of restic that only reads the repository, and returns its output. restic runs without rights, because
- * the backup host has the key of the off-site copy, and could have put anything there. Throws ExternalError.
+ * Returns restic for this repository. It runs as `user`, or else as root, whose settings an `sftp:` or `rclone:`
+ * repository needs. Throws ExternalError unless the repository responds and accepts the key.
  */
-export async function restic(repository: Repository, args: string[], timeoutMs = 0): Promise<string> {
-  const options = { variables: repository, timeoutMs, user: await findRestoreUser() };
-  return runProgram('restic', ['--no-lock', '--no-cache', ...args], options);
-}
-
-/**
- * Unpacks a snapshot into a new folder in `parent`, and returns that folder. `args` are the snapshot's ID and further
- * options of `restic restore`. Throws ExternalError.
- *
- * A forged snapshot can make restic write wherever its user can. Each snapshot therefore gets a folder that did not
- * exist while an earlier snapshot was unpacked.
- */
-export async function unpack(repository: Repository, parent: string, args: string[]): Promise<string> {
-  const { uid, gid } = await findRestoreUser();
-  await chown(parent, 0, gid);
-  await chmod(parent, 0o710);
-  const target = await mkdtemp(join(parent, 'snapshot-'));
-  await chown(target, uid, gid);
-  await restic(repository, ['restore', ...args, '--target', target]);
-  return target;
-}
-
-/** Throws ExternalError unless it responds and accepts the key. */
-export async function requireOpen(repository: Repository): Promise<void> {
-  await restic(repository, ['cat', 'config'], OPEN_MS);
+export async function openRepository(repository: Repository, user?: ProgramOptions['user']): Promise<Restic> {
+  const restic: Restic = (args, options) =>
+    runProgram('restic', ['--no-lock', '--no-cache', ...args], { ...options, variables: repository, user });
+  await restic(['cat', 'config'], { timeoutMs: OPEN_MS });
+  return restic;
 }
 
 function readSheetFile(): string {
@@ -112,8 +85,8 @@ export function printSheet(): string[] {
 export async function confirmSheet(sheet: Sheet): Promise<string[]> {
   const current = readSheetFile();
   if (!isDeepStrictEqual(sheet, parseSheet(current))) throw invalid('differs from the current one');
-  await requireOpen(sheet.own);
-  if (sheet.offSite !== undefined) await requireOpen(sheet.offSite);
+  await openRepository(sheet.own);
+  if (sheet.offSite !== undefined) await openRepository(sheet.offSite);
   const confirmed = JSON.stringify({ at: Math.floor(Date.now() / 1000), hash: sha256(current) });
   writeFileSync(`${CONFIRMED_FILE}.new`, confirmed, { flush: true });
   renameSync(`${CONFIRMED_FILE}.new`, CONFIRMED_FILE);

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rename, rm } from 'node:fs/promises';
+import { chmod, chown, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
@@ -21,8 +21,8 @@ import { runProgram } from '../process/program.ts';
 import { repairRedis } from '../setup/redis.ts';
 import { repairSettings, saveSettings } from '../setup/settings.ts';
 import { systemctl, UNITS } from '../setup/units.ts';
-import { repairUsers } from '../setup/users.ts';
-import { requireOpen, restic, unpack, type Repository, type Sheet } from './recovery-sheet.ts';
+import { findUser, repairUsers, RESTORE_USER } from '../setup/users.ts';
+import { openRepository, type Restic, type Sheet } from './recovery-sheet.ts';
 
 /** See snapshots.py. */
 const TAG = 'keybuzz';
@@ -50,9 +50,8 @@ function explainMissing(): ExternalError {
 }
 
 /** Oldest first. Those that we did not make are left out. */
-async function listSnapshots(repository: Repository) {
-  await requireOpen(repository);
-  return Listed.parse(JSON.parse(await restic(repository, ['snapshots', '--json'])))
+async function listSnapshots(restic: Restic) {
+  return Listed.parse(JSON.parse(await restic(['snapshots', '--json'])))
     .flatMap(({ id, tags: [tag = ''] }) => {
       const { data } = Notes.safeParse(parseJson(new URLSearchParams(tag).get(TAG) ?? ''));
       return data === undefined ? [] : [{ id, ...data }];
@@ -60,12 +59,40 @@ async function listSnapshots(repository: Repository) {
     .sort((one, other) => one.at - other.at);
 }
 
+async function findRestoreUser() {
+  const user = await findUser(RESTORE_USER);
+  if (user !== undefined) return user;
+  throw new ExternalError(`The user ${RESTORE_USER} is missing.`, {
+    code: 'KEYBUZZ_NOT_SET_UP',
+    fix: 'Run `keybuzz restore keybuzz` again, which creates it.',
+  });
+}
+
+/**
+ * Unpacks the folder `path` of a snapshot into a new folder in `directory`, and returns the new folder.
+ *
+ * The backup host has the key of the off-site copy, and can forge a snapshot whose links lead anywhere. So restic only
+ * writes an archive, and a user without rights unpacks it. Each snapshot gets a folder that did not exist while an
+ * earlier snapshot was unpacked.
+ */
+async function unpack(restic: Restic, id: string, path: string, directory: string): Promise<string> {
+  const user = await findRestoreUser();
+  await chown(directory, 0, user.gid);
+  await chmod(directory, 0o710);
+  const archive = join(directory, 'snapshot.tar');
+  await restic(['dump', id, path], { outputFile: archive });
+  const target = await mkdtemp(join(directory, 'snapshot-'));
+  await chown(target, user.uid, user.gid);
+  await runProgram('tar', ['-C', target, '-xf', archive], { user });
+  return target;
+}
+
 /**
  * Unpacks the newest backup up to `at`, and returns its notes and its folder. The timer also backs up a Redis that has
  * lost its data, and that is not what people want back.
  */
-async function fetchNewest(repository: Repository, at: number, directory: string) {
-  const all = await listSnapshots(repository);
+async function fetchNewest(restic: Restic, at: number, directory: string) {
+  const all = await listSnapshots(restic);
   const newest = all.findLast((one) => one.at <= at);
   if (newest === undefined) throw explainMissing();
   const predecessor = all[all.findIndex(({ identity }) => identity === newest.identity) - 1];
@@ -73,7 +100,7 @@ async function fetchNewest(repository: Repository, at: number, directory: string
     const fix = `Use ${formatFlag(predecessor.at)} for the old data, or ${formatFlag(newest.at)} for the new.`;
     throw refuse("KeyBuzz's Redis was emptied, and both its old and new data are backed up.", fix);
   }
-  return { ...newest, folder: await unpack(repository, directory, [newest.id]) };
+  return { ...newest, folder: await unpack(restic, newest.id, '/', directory) };
 }
 
 /** From the backup host, which has the newest, or else from the off-site copy of its repository. */
@@ -81,23 +108,24 @@ async function fetchBackup({ at, askForSheet, showProgress }: RestoreSelfRequest
   const { own, offSite } = await askForSheet();
   try {
     showProgress('Fetching the backup from the backup host');
-    return await fetchNewest(own, at, directory);
+    return await fetchNewest(await openRepository(own), at, directory);
   } catch (error) {
     if (!(error instanceof ExternalError) || offSite === undefined) throw error;
     showProgress(`${error.message} Fetching it from the off-site copy`);
   }
+  const restic = await openRepository(offSite);
   const fetchFrom = async (copy: { id: string; at: number } | undefined) => {
     if (copy === undefined) throw explainMissing();
     const path = `/pushed/${OWN_STATE}`;
-    const target = await unpack(offSite, directory, [copy.id, '--include', path]);
-    if (!existsSync(join(target, path, 'config'))) {
+    if (!(await restic(['ls', copy.id, path])).split('\n').includes(`${path}/config`)) {
       throw refuse('That off-site copy has no backup of KeyBuzz.', `Try ${formatFlag(copy.at - 1)} or earlier.`);
     }
-    // The backup host lacks the key of this inner repository, so it can't have forged what we unpack next.
-    return fetchNewest({ ...own, RESTIC_REPOSITORY: join(target, path) }, at, directory);
+    const inner = { ...own, RESTIC_REPOSITORY: join(await unpack(restic, copy.id, path, directory), path) };
+    // The backup host lacks the key of this inner repository, so it can't have forged a backup in there.
+    return fetchNewest(await openRepository(inner, await findRestoreUser()), at, directory);
   };
   // A backup goes off-site with the next copy, unless the volume was lost in between.
-  const copies = await listSnapshots(offSite);
+  const copies = await listSnapshots(restic);
   const [previous, next] = [copies.findLast((one) => one.at <= at), copies.find((one) => one.at > at)];
   return fetchFrom(next).catch(() => fetchFrom(previous));
 }

@@ -3,7 +3,7 @@ import { parseRedisUrl, type RedisEndpoint } from '../config/redis-url.ts';
 import { ConfigError } from '../core/errors.ts';
 
 /** Where keybuzz-redis.service listens. */
-const SOCKET = '/run/keybuzz-redis/redis.sock';
+export const OWN_SOCKET = '/run/keybuzz-redis/redis.sock';
 
 /** Where keybuzz-redis.service listened in version 1.0.0. */
 const OLD_ADDRESS = { host: '127.0.0.1', port: 6390 };
@@ -11,7 +11,7 @@ const OLD_ADDRESS = { host: '127.0.0.1', port: 6390 };
 /** A URL of the package's own Redis, with a new random password. An empty `user` is Redis's default user. */
 export function createOwnRedisUrl(user: string, database = 0): string {
   const query = database === 0 ? '' : `?db=${database}`;
-  return `redis+unix://${user}:${randomBytes(32).toString('hex')}@${SOCKET}${query}`;
+  return `redis+unix://${user}:${randomBytes(32).toString('hex')}@${OWN_SOCKET}${query}`;
 }
 
 /**
@@ -21,7 +21,7 @@ export function createOwnRedisUrl(user: string, database = 0): string {
 export function parseOwnRedisUrl(url = ''): RedisEndpoint | undefined {
   try {
     const endpoint = parseRedisUrl(url);
-    const isSocket = endpoint.kind === 'socket' && endpoint.path === SOCKET;
+    const isSocket = endpoint.kind === 'socket' && endpoint.path === OWN_SOCKET;
     const isOldPort =
       endpoint.kind === 'single' && endpoint.host === OLD_ADDRESS.host && endpoint.port === OLD_ADDRESS.port;
     return isSocket || isOldPort ? endpoint : undefined;

@@ -7,19 +7,13 @@ import { sha256 } from '../core/hash.ts';
 import { BOT_USER, listBotRules } from '../jobs/store/bot-user.ts';
 import type { Setup } from './context.ts';
 import { GENERATED_DIRECTORY, PUBLIC, readText, saveFile, updateFile } from './files.ts';
-import { createOwnRedisUrl, parseOwnRedisUrl } from './own-redis-url.ts';
-import { saveSettings } from './settings.ts';
-import { readUnit, repairUnit, systemctl, UNITS } from './units.ts';
+import { parseOwnRedisUrl } from './own-redis-url.ts';
+import { closeOldPort, moveToSocket, NO_PORT } from './redis-upgrade.ts';
+import { readUnit, repairUnit, UNITS } from './units.ts';
 import { WORKER_ONLY } from './users.ts';
 
 const REDIS_FILE = join(SETTINGS_DIRECTORY, 'redis.conf');
 const REDIS_USERS_FILE = join(GENERATED_DIRECTORY, 'redis-users.conf');
-
-/** Version 1.0.0 wrote these lines. An operator who has changed them needs the port, and keeps it. */
-const OLD_PORT = 'bind 127.0.0.1\nport 6390\n';
-const NO_PORT = `# Redis only listens on the Unix socket that its unit names, because any user could take over a TCP port.
-port 0
-`;
 
 const REDIS_SETTINGS = `# KeyBuzz's own Redis. To change a password, edit that REDIS_URL and run \`keybuzz setup\`.
 include ${REDIS_USERS_FILE}
@@ -37,26 +31,6 @@ function formatRedisUser(file: string, user: string, rules: readonly string[]): 
   throw new ConfigError(`REDIS_URL in ${file} has no password.`, { code: 'KEYBUZZ_CONFIG_INVALID', fix });
 }
 
-/**
- * Replaces the URLs of version 1.0.0, which name a TCP port, with URLs of the Unix socket. The passwords are replaced
- * too, because any user of this machine could have intercepted them on that port.
- */
-async function moveToSocket({ change, print }: Pick<Setup, 'change' | 'print'>, database: number): Promise<void> {
-  const readEndpoint = (file: string) => parseOwnRedisUrl(readSettingsFile(file).REDIS_URL);
-  const files = Object.values(SETTINGS_FILES).filter((file) => readEndpoint(file) !== undefined);
-  if (files.every((file) => readEndpoint(file)?.kind === 'socket')) return;
-  await change("Move KeyBuzz's Redis to a Unix socket, and replace its passwords", async () => {
-    // A worker that still has the old URL would take its orders from whoever listens on the port next.
-    await systemctl('stop', UNITS.worker, UNITS.bot);
-    const [workerUrl, botUrl] = [createOwnRedisUrl('', database), createOwnRedisUrl(BOT_USER, database)];
-    for (const file of files) await saveSettings(file, { REDIS_URL: file === SETTINGS_FILES.bot ? botUrl : workerUrl });
-    print(
-      "! KeyBuzz's Redis has new passwords, and a Unix socket. If KeyBuzz backs itself up, type `deploy backup` now: " +
-        'until then, that backup fails.',
-    );
-  });
-}
-
 /** Runs KeyBuzz's own Redis, with a user each for worker and bot. If REDIS_URL names another, that is left alone. */
 export async function repairRedis(setup: Pick<Setup, 'change' | 'print'>): Promise<void> {
   const { REDIS_URL: url, KEYBUZZ_REDIS_PREFIX: prefix = 'keybuzz' } = readSettings();
@@ -70,7 +44,7 @@ export async function repairRedis(setup: Pick<Setup, 'change' | 'print'>): Promi
   if (!existsSync(SETTINGS_FILES.bot) || own === undefined || readText(REDIS_USERS_FILE) !== formatUsers()) {
     await setup.change(`Write ${REDIS_USERS_FILE}`, () => saveFile(REDIS_USERS_FILE, formatUsers(), WORKER_ONLY));
   }
-  await updateFile(setup, REDIS_FILE, readText(REDIS_FILE)?.replace(OLD_PORT, NO_PORT) ?? REDIS_SETTINGS, PUBLIC);
+  await updateFile(setup, REDIS_FILE, closeOldPort(readText(REDIS_FILE) ?? REDIS_SETTINGS), PUBLIC);
   await repairUnit(setup, UNITS.redis, [REDIS_FILE, REDIS_USERS_FILE]);
 }
 

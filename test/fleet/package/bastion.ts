@@ -22,6 +22,14 @@ export const REDIS_CLI = 'redis-cli -s /run/keybuzz-redis/redis.sock';
 export const REDIS_PASSWORD = `$(sed -n 's|^REDIS_URL=.*://:\\(.*\\)@.*|\\1|p' /etc/keybuzz/keybuzz.env)`;
 export const WORKERS_REDIS_CLI = `REDISCLI_AUTH=${REDIS_PASSWORD} ${REDIS_CLI}`;
 
+/** Gives the installation the Redis settings of version 1.0.0: a TCP port, and the passwords "old-worker" and "old-bot". */
+export const USE_OLD_PORT = `cd /etc/keybuzz
+sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://:old-worker@127.0.0.1:6390/0|' keybuzz.env
+sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://keybuzz-bot:old-bot@127.0.0.1:6390/0|' bot.env
+sed -i 's|^port 0|bind 127.0.0.1\\nport 6390|' redis.conf
+sed -i -E '/^user default/s/#\\w+/>old-worker/; s/#\\w+/>old-bot/' /var/lib/keybuzz-setup/redis-users.conf
+systemctl try-restart keybuzz-{redis,worker,bot}`;
+
 /** The owner, mode and time of the last change of KeyBuzz's files, and its processes. */
 export const DESCRIBE_INSTALLATION = `
 find /etc/keybuzz /etc/systemd/system /etc/passwd /var/lib/keybuzz-setup /root/.ssh -printf '%p %u %m %C@\\n' | sort

@@ -28,6 +28,7 @@ import {
   prepareBastion,
   REDIS_CLI,
   SUDO,
+  USE_OLD_PORT,
   write,
 } from './bastion.ts';
 
@@ -35,14 +36,6 @@ const HOSTS = Object.keys({ ...SERVERS, ...PROXIES });
 const HELLO = /hello \d{4}-\d{4}/;
 
 const BREAK_DOCKER = write('/usr/local/bin/docker', '#!/bin/sh\n[ "$1" != stop ] && exec /usr/bin/docker "$@"', '755');
-
-/** Gives the installation the Redis settings of version 1.0.0: a TCP port, and the passwords "old-worker" and "old-bot". */
-const USE_OLD_PORT = `cd /etc/keybuzz
-sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://:old-worker@127.0.0.1:6390/0|' keybuzz.env
-sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://keybuzz-bot:old-bot@127.0.0.1:6390/0|' bot.env
-sed -i 's|^port 0|bind 127.0.0.1\\nport 6390|' redis.conf
-sed -i -E '/^user default/s/#\\w+/>old-worker/; s/#\\w+/>old-bot/' /var/lib/keybuzz-setup/redis-users.conf
-systemctl restart keybuzz-{redis,worker,bot}`;
 
 /** Prints the CPU time of each command as a multiple of Node's. Other tests on this machine would distort wall time. */
 const COMPARE_WITH_NODE = `python3 - <<'END'
@@ -178,7 +171,7 @@ ls hack*`;
     const runs = await listRuns();
     expect(await real.asRoot('keybuzz doctor')).toContain('can take its TCP port');
 
-    expect(await sh(real, BASTION, `dpkg -i ${await deliverPackage('1.0.1')}`)).toMatch(/`deploy backup`.*is set up/s);
+    expect(await sh(real, BASTION, `dpkg -i ${await deliverPackage('1.0.1')}`)).toMatch(/new passwords.*is set up/s);
     expect(await real.asRoot('ss -Hltn sport 6390')).toBe('');
     for (const login of ['default old-worker', 'keybuzz-bot old-bot']) {
       expect(await real.asRoot(`${REDIS_CLI} auth ${login}`)).toMatch(/^WRONGPASS/);

@@ -15,6 +15,7 @@ import {
   listOnly,
   prepareBastion,
   SUDO,
+  USE_OLD_PORT,
   write,
 } from './bastion.ts';
 
@@ -138,6 +139,17 @@ sed -i 's|^KEYBUZZ_KNOWN_HOSTS=.*|KEYBUZZ_KNOWN_HOSTS=/srv/ssh/known_hosts|' /et
     const upgrade = `systemctl stop keybuzz-worker; dpkg -i ${deb}; systemctl is-active keybuzz-worker`;
     expect(await real.asRoot(upgrade)).toMatch(/Next: sudo keybuzz setup.*inactive$/s);
     await sh(real, BASTION, UNATTENDED);
+  });
+
+  it("stays on the TCP port of version 1.0.0 while an operator's own unit lacks the socket", async () => {
+    const override =
+      '[Service]\nExecStart=\nExecStart=/usr/bin/redis-server /etc/keybuzz/redis.conf --supervised systemd';
+    const install = write('/etc/systemd/system/keybuzz-redis.service.d/override.conf', override);
+    await sh(real, BASTION, `${install}\nsystemctl daemon-reload\n${USE_OLD_PORT}`);
+    const before = await real.asRoot(DESCRIBE_INSTALLATION);
+    expect(await attempt(UNATTENDED)).toMatch(/doesn't open the socket.*systemctl revert.*exit 78$/s);
+    expect(await real.asRoot(DESCRIBE_INSTALLATION)).toBe(before);
+    expect(await attempt(`systemctl revert keybuzz-redis; ${UNATTENDED}`)).toMatch(/new passwords.*exit 0$/s);
   });
 
   it('restarts nothing in an upgrade whose settings are invalid', async () => {
