@@ -4,6 +4,7 @@ import { itLong } from '../long.ts';
 import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
 import { OFF_SITE_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
+import { describeSandbox } from './sandbox.ts';
 
 const LIST_FILES = `find /etc/keybuzz -type f ! -name keybuzz.env ! -name bot.env \
   -exec stat -c '%n %a %U' {} + -exec sha256sum {} + | sort`;
@@ -38,6 +39,7 @@ beforeAll(async () => {
 afterAll(() => real.fleet.close());
 
 describeBotIsolation(() => real);
+describeSandbox(() => real);
 
 describe('the recovery sheet', () => {
   it('is only shown to root, and the backup host lacks the key of KeyBuzz', async () => {

@@ -27,19 +27,25 @@ install_etcd() {
 }
 
 deploy_directories() {
-  ensure_user keybuzz-copy /nonexistent
   ensure_dir "$VOLUME/sources" 0750 root:barman
   ensure_dir "$VOLUME/barman" 0700 barman:barman
   ensure_dir "$VOLUME/pushed" 0700 restic-rest-server:restic-rest-server
 }
 
+# A stream never ends by itself, so it is restarted when its unit has changed.
 deploy_units() {
-  local locks='ExecStartPre=install -d -o barman -m 0700 /run/keybuzz-barman'
-  ensure_unit stream@.service job_unit stream 'Stream the changes of %i' "$locks" Restart=always RestartSec=3 \
-    '' '[Install]' WantedBy=multi-user.target
-  ensure_unit upkeep@.service job_unit upkeep 'Look after the backups of %i' "$locks" Type=oneshot TimeoutStartSec=1h
+  local source action before=$CHANGES
+  action=$(read_pending keybuzz-stream)
+  note_pending keybuzz-stream restart
+  ensure_unit stream@.service job_unit stream 'Stream the changes of %i' Restart=always RestartSec=3 '' '[Install]' WantedBy=multi-user.target
+  if ((CHANGES > before)); then action=restart; fi
+  ensure_unit upkeep@.service job_unit upkeep 'Look after the backups of %i' Type=oneshot TimeoutStartSec=1h
   ensure_unit upkeep@.timer timer_unit minutely
-  deploy_jobs "$locks"
+  deploy_jobs
+  for source in "${STREAMED[@]}"; do
+    if unit_is "keybuzz-stream@$source.service" active; then ensure_service "keybuzz-stream@$source.service" "$action"; fi
+  done
+  clear_pending keybuzz-stream
 }
 
 receiver_settings() {
@@ -72,8 +78,9 @@ deploy_receiver() {
   note_pending "$RECEIVER_UNIT" restart
   ensure_file /etc/default/restic-rest-server 0644 root:root receiver_settings
   ensure_quietly "$SETTINGS_DIRECTORY/htpasswd" 0640 root:restic-rest-server run_python passwords.print_htpasswd keybuzz "${SOURCES[@]}"
+  ensure_drop_in "$RECEIVER_UNIT" "${HARDENING[@]}" "ReadWritePaths=$VOLUME/pushed" CapabilityBoundingSet= \
+    'RestrictAddressFamilies=AF_INET AF_INET6' 'SystemCallFilter=~@privileged'
   if ((CHANGES > before)); then action=restart; fi
-  ensure_drop_in "$RECEIVER_UNIT"
   ensure_mount_dependency "$RECEIVER_UNIT" "$VOLUME"
   ensure_service "$RECEIVER_UNIT" "$action"
   clear_pending "$RECEIVER_UNIT"
@@ -83,7 +90,7 @@ main() {
   local source
   preflight
   progress 1/3 "installing Barman and restic"
-  ensure_packages barman postgresql-client-17 restic restic-rest-server
+  ensure_packages barman dbus postgresql-client-17 restic restic-rest-server
   if [[ " ${SOURCES[*]} " == *" mariadb "* ]]; then ensure_packages mariadb-client; fi
   if [[ " ${SOURCES[*]} " == *" k3s "* ]]; then install_etcd; fi
   progress 2/3 "writing the settings"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh kubectl.sh k3s-config.sh
+# needs: lib.sh system.sh kubectl.sh k3s-config.sh backup/hardening.sh
 #
 # Purpose: let this master push an etcd snapshot and the server token whenever the backup host wants them. Nothing restarts.
 # Inputs: BACKUP_ADDRESS, SECOND (of each minute, at which it looks for a request).
@@ -40,6 +40,7 @@ RESTIC_REPOSITORY=rest:$url/$inbox timeout 240 restic --no-cache --quiet backup 
 END
 }
 
+# push_unit <data directory of K3s>
 # It never counts as failed: another master may have been faster, and the backup host reports if none has pushed.
 push_unit() {
   cat <<END
@@ -58,7 +59,14 @@ TimeoutStartSec=15min
 # Keeps systemd from logging a start message every minute.
 LogLevelMax=notice
 SyslogLevel=notice
+ReadWritePaths=/run $1 -/var/lib/rancher
+ProtectHome=read-only
+CapabilityBoundingSet=CAP_DAC_OVERRIDE
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
+RestrictNamespaces=yes
+SystemCallFilter=@system-service
 END
+  printf '%s\n' "${HARDENING[@]}"
 }
 
 main() {
@@ -78,7 +86,7 @@ main() {
   DIFF_LINES_MAX=0 ensure_file "/etc/default/$PUSH" 0600 root:root \
     printf '%s\n' "SERVER=$server" "BACKUP_ADDRESS=$BACKUP_ADDRESS" "RESTIC_PASSWORD=$TRANSFER_PASSWORD"
   ensure_file "/usr/local/sbin/$PUSH" 0755 root:root push_program
-  ensure_file "/etc/systemd/system/$PUSH.service" 0644 root:root push_unit
+  ensure_file "/etc/systemd/system/$PUSH.service" 0644 root:root push_unit "${server%/server}"
   ensure_file "/etc/systemd/system/$PUSH.timer" 0644 root:root \
     printf '%s\n' '# Written by keybuzz.' '[Timer]' "OnCalendar=*:*:$SECOND" AccuracySec=1s '' '[Install]' WantedBy=timers.target
   ensure_service "$PUSH.timer"

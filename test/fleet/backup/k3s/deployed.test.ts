@@ -4,6 +4,7 @@ import { CANARIES, MASTERS, openK3s } from '../../k3s/cluster.ts';
 import type { LiveDeployment } from '../../operator.ts';
 import { attempt, CREDENTIALS, describeRun, onlySources, sh, STORE, succeed, VOLUME } from '../backups.ts';
 import { postponeTimer, runJob } from '../hourly.ts';
+import { listExposed } from '../sandbox.ts';
 
 const SERVER = '/opt/keybuzz/k3s/data/server';
 const COPY = `${VOLUME}/copies/k3s.kept/work/dump`;
@@ -30,6 +31,10 @@ describe('backups of fake-k3s, whose etcd is real', () => {
     expect(await sh(real, STORE, 'systemctl show --value -p ActiveState,UnitFileState etcd')).toBe(
       'inactive\ndisabled',
     );
+  });
+
+  it('is pushed by a hardened unit', async () => {
+    expect(await listExposed(real, 'k8s-master-01', 'keybuzz-push-*')).toEqual([]);
   });
 
   it.each(['backup', 'k3s'])('leaves nothing for deploy %s', async (module) => {

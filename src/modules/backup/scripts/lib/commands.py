@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 from jobs import DRIVERS
+from sandbox import stop_following_links
 from scratch import Scratch
 from script import change, check, fact, fail, progress
 from store import (
@@ -30,7 +31,9 @@ JOBS = {"backup": "backed up", "restore-test": "restored into a scratch copy, an
 
 @contextmanager
 def explaining():
+    """Wraps every command: keeps it from following links on the volume, and reports its errors to the worker."""
     try:
+        stop_following_links()
         yield
     except BackupError as error:
         fail(error.reason, error.fix)
@@ -49,6 +52,7 @@ def describe(source):
     }
 
 
+@explaining()
 def report_status():
     sources = list_sources()
     with ThreadPoolExecutor() as pool:

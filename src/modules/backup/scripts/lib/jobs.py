@@ -24,6 +24,7 @@ from off_site import OffSiteDriver
 from own_state import OwnStateDriver
 from rabbit_driver import RabbitDriver
 from redis_driver import RedisDriver
+from sandbox import stop_following_links
 from scratch import remove_expired
 from store import BackupError, find_source, quote
 
@@ -78,6 +79,7 @@ def keep_streaming(source, driver):
 
 def main(job, name, ending=None):
     """systemd calls it again after a backup or restore test, with its SERVICE_RESULT as `ending`."""
+    stop_following_links()
     source = find_source(name)
     driver = DRIVERS[source.kind]
     if ending is not None:

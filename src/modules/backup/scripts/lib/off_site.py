@@ -163,12 +163,13 @@ class OffSiteDriver(DumpDriver):
         try:
             self.open_repository(source).restore(snapshot, scratch.dump)
             for name, owner in DIRECTORIES.items():
-                run("chown", "-Rh", owner, scratch.dump / name)
+                # With the slash, this fails if the snapshot has a link in place of the directory.
+                run("chown", "-Rh", owner, f"{scratch.dump / name}/")
             # Until the next restore test, nothing expires, however old the copy is.
             for result in scratch.dump.glob("sources/*/restore-test.json"):
                 result.unlink()
-            jobs = ("stream", "upkeep", "backup", "restore-test")
-            run("systemctl", "stop", "restic-rest-server.service", *(f"keybuzz-{job}@*" for job in jobs))
+            jobs = (f"keybuzz-{job}@*" for job in ("stream", "upkeep", "backup", "restore-test"))
+            run("systemctl", "stop", "restic-rest-server.service", *jobs, "keybuzz-sandbox-*")
             kept = VOLUME / time.strftime("before-restore-%Y%m%dT%H%M%SZ", time.gmtime())
             kept.mkdir(mode=0o700)
             for name in DIRECTORIES:

@@ -17,6 +17,7 @@ from urllib.parse import unquote, urlsplit
 
 from dumps import DumpDriver
 from remote import REPOSITORIES, RemoteRepository
+from scratch import USER
 from snapshots import find_predecessor
 from store import DAY, BackupError, count, is_running, quote, read_json, run, wait_for, write_json
 
@@ -120,7 +121,8 @@ class OwnStateDriver(DumpDriver):
 
     def check_copy(self, scratch, snapshot):
         run("tar", "-C", scratch.work, "-xf", scratch.dump / "files.tar")
-        scratch.launch(["PrivateNetwork=yes"], ["redis-server", "--dir", scratch.dump, "--save", ""])
+        run("chown", "-Rh", f"{USER}:", scratch.dump)
+        scratch.start("redis-server", "--dir", "/copy/dump", "--save", "")
         wait_for(600, lambda: not is_running(scratch.unit) or is_loaded(scratch))
         if not is_loaded(scratch):
             raise BackupError("Redis can't load the copy.", "Type `backup keybuzz`, then try again.")

@@ -13,6 +13,7 @@ ensure_unit() { ensure_file "/etc/systemd/system/keybuzz-$1" 0644 root:root "${@
 # deploy_program <address of the backup host>: empty there, as it must not open KeyBuzz's own backups.
 deploy_program() {
   local file
+  ensure_user keybuzz-copy /nonexistent
   ensure_dir "$VOLUME" 0755 root:root
   ensure_dir "$VOLUME/copies" 0700 root:root
   ensure_dir "$SETTINGS_DIRECTORY" 0755 root:root
@@ -33,4 +34,6 @@ deploy_jobs() {
   for index in "${!SOURCES[@]}"; do ensure_unit "backup@${SOURCES[index]}.timer" timer_unit "${CALENDARS[index]} $TIME_ZONE"; done
   # A day after the weekly backups, so that it replays a day's WAL.
   ensure_unit restore-test@.timer timer_unit "Sun 03:00 $TIME_ZONE"
+  # systemd keeps the old settings of a service that a timer refers to.
+  if applying; then systemctl daemon-reload; fi
 }

@@ -7,40 +7,47 @@ import json
 import shutil
 import time
 
+from sandbox import build_command, confine, run_confined
 from store import DAY, VOLUME, BackupError, is_running, run, wait_for
 
 COPIES = VOLUME / "copies"
 USER = "keybuzz-copy"
 RSYNC_PORT = 8873
 
-SANDBOX = (
-    f"User={USER}",
-    "Environment=PATH=/usr/local/bin:/usr/bin:/bin",
-    "PrivateNetwork=yes",
-    "PrivateUsers=yes",
-    "PrivateIPC=yes",
-    "PrivateDevices=yes",
-    "NoNewPrivileges=yes",
-    "OOMScoreAdjust=1000",
-    "KillSignal=SIGINT",
-    "KillMode=mixed",
-    "TimeoutStopSec=30min",
-)
+# The owner of the repositories to which the sources push.
+RECEIVER = "restic-rest-server"
+
+# PostgreSQL takes SIGINT for a fast shutdown, which still writes a checkpoint.
+STOPPING = ("KillSignal=SIGINT", "KillMode=mixed", "TimeoutStopSec=30min")
 
 RSYNC = """[copy]
-path = {path}
-uid = {user}
-gid = {user}
+path = /copy
+use chroot = no
 auth users = keybuzz
-secrets file = {secrets}
+secrets file = /rsync.secrets
 hosts allow = {addresses}
 reverse lookup = no
 """
 
 
-def restic(source, *arguments):
-    repository = ("--repo", VOLUME / "pushed" / source.name, "--password-file", f"{source.home}.key")
-    return run("restic", *repository, "--no-lock", "--no-cache", *arguments)
+def read_pushed(repository, key_file, *arguments, target=None, limits=()):
+    """Runs restic on a repository to which a source can push, and returns its output.
+
+    restic can only write to the file or directory `target`, which must exist. `limits` are more properties of its unit.
+    """
+    if target:
+        shutil.chown(target, RECEIVER, RECEIVER)
+        arguments = (*arguments, "--target", "/target")
+    properties = confine(RECEIVER, reads=[f"{repository}:/repository"], writes=[f"{target}:/target"] if target else [])
+    command = ("restic", "--repo", "/repository", "--quiet", "--no-lock", "--no-cache", *arguments)
+    # restic accepts EPERM when it can't restore a file's owner, but not the EINVAL of a user namespace.
+    return run_confined((*properties, "SystemCallFilter=~@chown", *limits), *command, stdin=key_file.read_text())
+
+
+def restic(source, *arguments, target=None):
+    """Runs restic on the repository of the source's software."""
+    key_file = source.home.with_name(f"{source.name}.key")
+    return read_pushed(VOLUME / "pushed" / source.name, key_file, *arguments, target=target)
 
 
 def find_software(source, version):
@@ -59,26 +66,28 @@ class Scratch:
         self.source, self.purpose = source, purpose
         self.directory = COPIES / f"{source.name}.{purpose}"
         self.work, self.log = self.directory / "work", self.directory / "log"
-        self.dump = self.work / "dump"
+        self.root, self.dump = self.directory / "root", self.work / "dump"
         self.unit = f"keybuzz-copy-{self.directory.name}.service"
 
     def create(self, software=None):
         self.remove()
         self.work.mkdir(parents=True)
         if software is not None:
-            restic(self.source, "restore", software, "--target", self.directory / "root")
-            (self.directory / "root").chmod(0o755)
+            self.root.mkdir()
+            restic(self.source, "restore", software, target=self.root)
+            self.root.chmod(0o755)
 
     def hand_over(self):
         """Lets its programs change what is in the directories of `work`."""
         run("chown", "-Rh", f"{USER}:", *self.work.iterdir())
 
     def launch(self, properties, command):
-        options = [f"--property={one}" for one in (*properties, f"StandardOutput=truncate:{self.log}")]
-        run("systemd-run", "--quiet", "--collect", f"--unit={self.unit}", *options, *command)
+        run(*build_command(self.unit, (*properties, *STOPPING, f"StandardOutput=truncate:{self.log}"), command))
 
     def start(self, *command):
-        self.launch((*SANDBOX, f"RootDirectory={self.directory}/root", f"BindPaths={self.work}:/copy"), command)
+        """Starts a program of the source's software, or one of this host if the copy was created without software."""
+        root = self.root if self.root.exists() else None
+        self.launch(confine(USER, root=root, writes=[f"{self.work}:/copy"]), command)
 
     def read_log(self):
         """Empty until its program has started."""
@@ -96,9 +105,12 @@ class Scratch:
         secrets, settings = self.directory / "rsync.secrets", self.directory / "rsyncd.conf"
         secrets.touch(mode=0o600)
         secrets.write_text(f"keybuzz:{self.source.locate_secret('transfer').read_text()}")
-        addresses = " ".join(self.source.addresses)
-        settings.write_text(RSYNC.format(path=self.work, user=USER, secrets=secrets, addresses=addresses))
-        self.launch((), ("rsync", "--daemon", "--no-detach", f"--port={RSYNC_PORT}", f"--config={settings}"))
+        shutil.chown(secrets, USER)
+        settings.write_text(RSYNC.format(addresses=" ".join(self.source.addresses)))
+        settings.chmod(0o644)
+        reads = (f"{self.work}:/copy", f"{secrets}:/rsync.secrets", f"{settings}:/rsyncd.conf")
+        command = ("rsync", "--daemon", "--no-detach", f"--port={RSYNC_PORT}", "--config=/rsyncd.conf")
+        self.launch(confine(USER, reads=reads, peers=self.source.addresses), command)
         if not wait_for(30, lambda: run("ss", "-Hltn", f"sport = :{RSYNC_PORT}")):
             raise BackupError("rsync did not start.", f"See journalctl -u {self.unit}.")
 

@@ -113,12 +113,16 @@ def locked(name, mode=fcntl.LOCK_EX):
         yield
 
 
-def run(*command, **options):
-    """Returns the program's output. Raises BackupError with its last line if it fails."""
+def run(*command, program=None, **options):
+    """Returns the program's output. Raises BackupError with its last line if it fails.
+
+    `program` is the name in that error, for a command that only starts another program.
+    """
+    name = Path(program or command[0]).name
     try:
         done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False, **options)
     except subprocess.TimeoutExpired as late:
-        raise BackupError(f"{Path(command[0]).name} timed out.", "Check the network, then try again.") from late
+        raise BackupError(f"{name} timed out.", "Check the network, then try again.") from late
     if done.returncode == 0:
         return done.stdout
     # Without the login in a URL.
@@ -126,7 +130,7 @@ def run(*command, **options):
     print(*(f" {line}" for line in lines[-40:]), sep="\n", flush=True)
     # restic adds advice.
     cause = next((line[7:] for line in lines if line.startswith("Fatal: ")), lines[-1])
-    raise BackupError(f"{Path(command[0]).name} failed: {quote(cause)}.", "Fix the cause, then try again.")
+    raise BackupError(f"{name} failed: {quote(cause)}.", "Fix the cause, then try again.")
 
 
 def quote(text):

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
+# needs: hardening.sh
+#
 # Purpose: the systemd units that take and test backups.
 # Inputs: SOURCES (names), STREAMED (those with a stream).
 
@@ -21,6 +23,18 @@ report_stopped() {
     awk -v RS= '!/ActiveState=activ/ || !/UnitFileState=enabled/' | sed -n 's/^Id=//p')"
 }
 
+# A job is root, and starts a unit without privileges for each program that unpacks or runs what a source has sent (sandbox.py).
+# It needs CAP_SYS_ADMIN to mount the volume with nosymfollow, and with CAP_SYS_PTRACE to enter the network of a scratch copy.
+# An off-site store behind sftp or rclone needs root's own settings, in which rclone renews its tokens.
+JOB_LIMITS=(
+  "ReadWritePaths=$VOLUME -/root/.config/rclone" ProtectHome=read-only
+  CacheDirectory=keybuzz-backup CacheDirectoryMode=0700
+  RuntimeDirectory=keybuzz-backup RuntimeDirectoryMode=0700 RuntimeDirectoryPreserve=yes
+  'CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_KILL CAP_SETGID CAP_SETUID CAP_SYS_ADMIN CAP_SYS_PTRACE'
+  'RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK' 'RestrictNamespaces=mnt net'
+  'SystemCallFilter=@system-service mount mount_setattr'
+)
+
 # job_unit <job> <description> <more lines>...
 job_unit() {
   cat <<END
@@ -35,7 +49,7 @@ StartLimitIntervalSec=0
 [Service]
 ExecStart=/usr/bin/python3 -u $PROGRAM_DIRECTORY/jobs.py $1 %i
 END
-  printf '%s\n' "${@:3}"
+  printf '%s\n' "${HARDENING[@]}" "${JOB_LIMITS[@]}" "${@:3}"
 }
 
 # recorded_unit <job> <description> <more lines>...: for a job that leaves a result, even if it is killed.

@@ -11,7 +11,7 @@ import shutil
 from contextlib import contextmanager
 
 from dumps import DumpDriver
-from scratch import SANDBOX
+from scratch import read_pushed
 from store import VOLUME, BackupError, count, is_running, quote, run, wait_for, write_file
 
 PUSHED = VOLUME / "pushed/k3s"
@@ -76,13 +76,11 @@ def is_complete(path):
 
 def list_keys(scratch):
     """Uses the backup host's own etcd, as K3s has no separate etcd binary."""
-    root, home = scratch.directory / "root", scratch.work / "run"
-    root.mkdir()
+    home = scratch.work / "run"
     home.mkdir()
     (home / "start").write_text(LIST_KEYS)
     scratch.hand_over()
-    mounts = (f"RootDirectory={root}", "BindReadOnlyPaths=/usr /lib -/lib64", f"BindPaths={scratch.work}:/copy")
-    scratch.launch((*SANDBOX, *mounts), ("/usr/bin/sh", "/copy/run/start"))
+    scratch.start("/usr/bin/sh", "/copy/run/start")
     wait_for(OPEN_SECONDS, lambda: not is_running(scratch.unit))
     scratch.stop()
     lines = scratch.read_log().splitlines() or ["no output"]
@@ -98,9 +96,11 @@ class K3sDriver(DumpDriver):
             if pushed is None:
                 fix = "See `logs <master> keybuzz-push-k3s`. If the masters are new, type `deploy backup`."
                 raise BackupError(f"No master has sent a snapshot within {PUSH_SECONDS // 60} min.", fix)
-            restic = ("restic", "-r", inbox, "-p", source.locate_secret("transfer"), "--no-lock", "--no-cache")
+            key_file = source.locate_secret("transfer")
             for name, size in FILES.items():
-                run("prlimit", f"--fsize={size}", *restic, "dump", "--target", directory / name, pushed.name, name)
+                file = directory / name
+                file.touch()
+                read_pushed(inbox, key_file, "dump", pushed.name, name, target=file, limits=[f"LimitFSIZE={size}"])
         if not is_complete(directory / "snapshot"):
             fix = "Turn off etcd-snapshot-compress if it is on, then type `backup k3s`."
             raise BackupError("A master has sent a damaged or compressed snapshot.", fix)

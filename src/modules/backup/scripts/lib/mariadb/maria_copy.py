@@ -84,7 +84,7 @@ class Copy:
 
     def create(self):
         """The dump stays root's: the server could replace it with a link to any file."""
-        root = self.scratch.directory / "root"
+        root = self.scratch.root
         tables = next(root.rglob("*_system_tables.sql"), None)
         if tables is None:
             raise BackupError("The software of MariaDB lacks its system tables.", "Type `deploy backup` first.")

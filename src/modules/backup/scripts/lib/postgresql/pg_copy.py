@@ -10,8 +10,9 @@ from contextlib import closing, suppress
 from datetime import datetime, timezone
 
 from pg_primary import Session
-from pg_series import TOOLS
+from pg_series import BARMAN_USER, TOOLS
 from pg_wal import format_lsn, is_compressed, is_last_record, parse_history, read_file
+from sandbox import confine, run_confined
 from scratch import Scratch, find_software
 from store import DAY, BackupError, format_flag, is_running, locked, quote, require_room, run, wait_for
 
@@ -76,8 +77,9 @@ class Copy(Scratch):
         for name in tablespaces:
             (self.data / "pg_tblspc" / name).unlink(missing_ok=True)
             (self.data / "pg_tblspc" / name).symlink_to(f"../../{name}")
+        properties = confine(BARMAN_USER, reads=[f"{self.work}:/copy"])
         try:
-            run(TOOLS / "pg_verifybackup", "--no-parse-wal", "--exit-on-error", self.data)
+            run_confined(properties, TOOLS / "pg_verifybackup", "--no-parse-wal", "--exit-on-error", "/copy/data")
         except BackupError as error:
             fix = f"Type `backup {self.source.name}` to take a new one."
             raise DamagedBackupError(f"The backup {self.backup.name} is damaged. {error.reason}", fix) from error

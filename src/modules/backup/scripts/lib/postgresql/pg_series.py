@@ -6,14 +6,17 @@ starts a new one, and the old one stays restorable.
 
 import math
 import re
+import shutil
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
 from pg_wal import PAGE_BYTES, Archive, parse_lsn
-from store import VOLUME, BackupError, format_flag, format_time, merge_windows, read_json, run, write_json
+from sandbox import confine, run_confined
+from store import LOCKS, VOLUME, BackupError, format_flag, format_time, merge_windows, read_json, write_json
 
 TOOLS = Path("/usr/lib/postgresql/17/bin")
+BARMAN_USER = "barman"
 
 # The upkeep job confirms the stream every minute. Files that are written much later may only be catching up.
 CONFIRMED_SECONDS = 120
@@ -30,11 +33,26 @@ class Series:
         self.confirmed = read_json(self.home / "confirmed.json") or {"at": 0, "segment": ""}
         self.streamed_until = 0
 
+    def confine(self):
+        """Returns the properties of Barman's unit, which sees only this series and the password of its source.
+
+        pg_basebackup writes to any path that the server names, and all sources share the user barman.
+        """
+        locks = LOCKS / f"{self.name}.barman"
+        LOCKS.mkdir(mode=0o700, exist_ok=True)
+        for directory in (self.directory, locks):
+            directory.mkdir(exist_ok=True)
+            shutil.chown(directory, BARMAN_USER, BARMAN_USER)
+        reads = (self.home / "barman.conf", self.source.locate_secret("pgpass"))
+        # Barman also prints its errors, so its shared log file is not needed.
+        writes = (self.directory, f"{locks}:/run/keybuzz-barman", "/dev/null:/var/log/barman/barman.log")
+        return confine(BARMAN_USER, reads=reads, writes=writes, peers=self.source.addresses)
+
     def command(self, verb, *arguments):
         return ["barman", "--config", str(self.home / "barman.conf"), verb, self.name, *arguments]
 
     def barman(self, verb, *arguments):
-        return run(*self.command(verb, *arguments), cwd="/")
+        return run_confined(self.confine(), *self.command(verb, *arguments))
 
     def read_archive(self):
         return Archive(self.directory, self.server["segmentBytes"], self.confirmed["segment"])

@@ -6,6 +6,7 @@ import time
 from pg_primary import ROLE, build_conninfo, connect, describe_server, describe_stream
 from pg_series import TOOLS, Series, find_current
 from pg_wal import PAGE_BYTES, parse_history, parse_lsn, read_file
+from sandbox import build_attached
 from store import VOLUME, BackupError, locked, wait_for, write_file, write_json
 
 STREAM_SECONDS = 90
@@ -96,7 +97,8 @@ def open_series(source):
 
 def stream(source):
     """Runs until the connection ends."""
-    subprocess.run(open_series(source).command("receive-wal"), check=False)
+    series = open_series(source)
+    subprocess.run(build_attached(series.confine(), series.command("receive-wal")), check=False)
 
 
 def await_stream(source):

@@ -60,7 +60,7 @@ def dump_node(api, directory):
 
 
 def start_copy(scratch, plugins):
-    root, home = scratch.directory / "root", scratch.work / "run"
+    root, home = scratch.root, scratch.work / "run"
     home.mkdir()
     for name, text in {**SETTINGS, "start": START_COPY}.items():
         (home / name).write_text(text)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from dumps import DumpDriver
 from redis_client import connect, parse_info
+from sandbox import MEMORY_PERCENT
 from store import DAY, BackupError, count, format_size, format_time, is_running, quote, require_room, wait_for
 
 SYNC_SECONDS = 10
@@ -122,7 +123,9 @@ class RedisDriver(DumpDriver):
 
     def check_needs(self, source, snapshot):
         needed = snapshot.notes["memory"]
-        if read_number(parse_info(Path("/proc/meminfo").read_text()), "MemAvailable") << 10 < needed:
+        memory = parse_info(Path("/proc/meminfo").read_text())
+        limit = read_number(memory, "MemTotal") * MEMORY_PERCENT // 100
+        if min(read_number(memory, "MemAvailable"), limit) << 10 < needed:
             reason = f"The backup host lacks the {format_size(needed)} of memory for a copy of redis."
             raise BackupError(reason, "Give it more memory, then try again.")
         return super().check_needs(source, snapshot)
