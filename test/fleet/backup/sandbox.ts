@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
+import { itLong } from '../long.ts';
 import type { LiveDeployment } from '../operator.ts';
-import { sh, STORE, VOLUME } from './backups.ts';
-import { ORCHESTRATOR } from './orchestrator.ts';
+import { formatAt, sh, STORE, VOLUME } from './backups.ts';
+import { OFF_SITE_STORE, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
 
 type Hosts = Pick<LiveDeployment, 'fleet'>;
 
@@ -30,7 +31,7 @@ export async function listExposed(real: Hosts, host: string, ...patterns: string
 }
 
 /** The cheap tests of the sandbox, for a fleet without a database. attacks.test.ts attacks from real sources. */
-export function describeSandbox(get: () => Hosts): void {
+export function describeSandbox(get: () => Orchestrated): void {
   describe('the sandbox of backups', () => {
     it('covers every unit that is installed for backups', async () => {
       expect(await listExposed(get(), STORE, 'keybuzz-*@.service', 'restic-*')).toEqual([]);
@@ -56,6 +57,18 @@ END
         readlink ${VOLUME}/copies/hacked.test/root/zz
         ls /srv/victim`;
       expect(await sh(get(), STORE, script)).toBe('/srv/victim');
+    });
+
+    itLong('keeps a forged off-site copy from writing outside the backup volume', async () => {
+      const real = get();
+      const at = 1_700_000_000;
+      const tag = `keybuzz=${encodeURIComponent(JSON.stringify({ at, size: 1, items: 1 }))}`;
+      const login = 'export $(sed -n 2,3p /etc/keybuzz-backup/repositories.ini)';
+      await sh(real, STORE, `${login}\n${forgeSnapshot(tag, '/root')}`);
+      const result = await real.type(`restore off-site ${formatAt(at)}`);
+      await sh(real, OFF_SITE_STORE, 'cd /srv/far/copy/snapshots; rm "$(ls -t | head -n 1)"');
+      expect(await sh(real, STORE, 'find /root -name marker -print -delete')).toBe('');
+      expect(result).toMatch(/^failed.*restic/);
     });
   });
 }
