@@ -9,7 +9,18 @@ import { OFF_SITE_STORE, ORCHESTRATOR, type Orchestrated } from './orchestrator.
 type Hosts = Pick<LiveDeployment, 'fleet'>;
 
 /** `systemd-analyze security` rates a unit from 0 to 10, and a unit without any restriction gets 9.6. */
-const EXPOSURE_MAX = 4.5;
+const EXPOSURE_MAX = 4;
+
+/** A directory of the backup host to which every user may write. */
+const VICTIM = '/srv/victim';
+
+const START_COPY = `import contextlib, scratch, store
+copy = scratch.Scratch(store.Source("hacked", "redis", []), "test")
+software = scratch.find_software(copy.source, "hacked-1")
+with contextlib.suppress(store.BackupError):
+    copy.create(software)
+    copy.start("/start")
+store.wait_for(60, lambda: not store.is_running(copy.unit))`;
 
 /** A shell command that pushes a snapshot whose restore creates the link `marker` in the directory `victim`. */
 export function forgeSnapshot(tag: string, victim: string): string {
@@ -30,6 +41,29 @@ export async function listExposed(real: Hosts, host: string, ...patterns: string
   return lines.filter((line) => !(Number(line.split(' ')[1]) <= EXPOSURE_MAX));
 }
 
+/**
+ * Lets the shell command `push` fill the repository of a made-up source, and has the installed jobs' code start a
+ * scratch copy of that software. Returns the links that the copy has to VICTIM, and the files that appeared in VICTIM.
+ */
+async function startSoftware(real: Hosts, push: string) {
+  await sh(
+    real,
+    STORE,
+    `export RESTIC_REPOSITORY=${VOLUME}/pushed/hacked RESTIC_PASSWORD=key; work=$(mktemp -d)
+    install -d -m 777 ${VICTIM}
+    echo $RESTIC_PASSWORD >${VOLUME}/sources/hacked.key
+    restic --quiet init
+    ${push}
+    chown -R restic-rest-server: $RESTIC_REPOSITORY
+    cd /usr/local/lib/keybuzz-backup
+    python3 -B <<'END'\n${START_COPY}\nEND`,
+  );
+  const links = await sh(real, STORE, `find ${VOLUME}/copies/hacked.test/root -lname ${VICTIM} -printf %f`);
+  const planted = await sh(real, STORE, `ls ${VICTIM}`);
+  await sh(real, STORE, `rm -r ${VOLUME}/{pushed/hacked,sources/hacked.key,copies/hacked.test} ${VICTIM}`);
+  return { links, planted };
+}
+
 /** The cheap tests of the sandbox, for a fleet without a database. attacks.test.ts attacks from real sources. */
 export function describeSandbox(get: () => Orchestrated): void {
   describe('the sandbox of backups', () => {
@@ -39,24 +73,13 @@ export function describeSandbox(get: () => Orchestrated): void {
     });
 
     it("keeps a source's software from writing outside its scratch copy while it is unpacked", async () => {
-      const script = `export RESTIC_REPOSITORY=${VOLUME}/pushed/hacked RESTIC_PASSWORD=key
-        trap 'rm -r ${VOLUME}/{pushed/hacked,sources/hacked.key,copies/hacked.test} /srv/victim' EXIT
-        install -d -m 777 /srv/victim
-        echo $RESTIC_PASSWORD >${VOLUME}/sources/hacked.key
-        restic --quiet init
-        ${forgeSnapshot('hacked-1', '/srv/victim')}
-        chown -R restic-rest-server: $RESTIC_REPOSITORY
-        cd /usr/local/lib/keybuzz-backup
-        python3 -B >&2 <<'END'
-import contextlib, scratch, store
-source = store.Source("hacked", "redis", [])
-software = scratch.find_software(source, "hacked-1")
-with contextlib.suppress(store.BackupError):
-    scratch.Scratch(source, "test").create(software)
-END
-        readlink ${VOLUME}/copies/hacked.test/root/zz
-        ls /srv/victim`;
-      expect(await sh(get(), STORE, script)).toBe('/srv/victim');
+      expect(await startSoftware(get(), forgeSnapshot('hacked-1', VICTIM))).toEqual({ links: 'zz', planted: '' });
+    });
+
+    it("keeps systemd from following a link in a source's software when it starts the copy", async () => {
+      const push = `mkdir -p $work/root; ln -s ${VICTIM} $work/root/run; ln -s ${VICTIM} $work/root/start
+        restic --quiet backup --tag hacked-1 $work`;
+      expect(await startSoftware(get(), push)).toEqual({ links: 'start', planted: '' });
     });
 
     itLong('keeps a forged off-site copy from writing outside the backup volume', async () => {

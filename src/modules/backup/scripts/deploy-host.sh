@@ -35,9 +35,12 @@ deploy_directories() {
 # A stream never ends by itself, so it is restarted when its unit has changed.
 deploy_units() {
   local source action before=$CHANGES
+  # Barman needs this directory when a person runs it. In its sandbox, each series has a directory of its own at this path.
+  local locks='ExecStartPre=+install -d -o barman -m 0700 /run/keybuzz-barman'
   action=$(read_pending keybuzz-stream)
   note_pending keybuzz-stream restart
-  ensure_unit stream@.service job_unit stream 'Stream the changes of %i' Restart=always RestartSec=3 '' '[Install]' WantedBy=multi-user.target
+  ensure_unit stream@.service job_unit stream 'Stream the changes of %i' "$locks" Restart=always RestartSec=3 \
+    '' '[Install]' WantedBy=multi-user.target
   if ((CHANGES > before)); then action=restart; fi
   ensure_unit upkeep@.service job_unit upkeep 'Look after the backups of %i' Type=oneshot TimeoutStartSec=1h
   ensure_unit upkeep@.timer timer_unit minutely

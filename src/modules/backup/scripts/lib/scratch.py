@@ -6,6 +6,7 @@ That software comes from a host that may have been hacked, so it gets no network
 import json
 import shutil
 import time
+from contextlib import suppress
 
 from sandbox import build_command, confine, run_confined
 from store import DAY, VOLUME, BackupError, is_running, run, wait_for
@@ -16,6 +17,8 @@ RSYNC_PORT = 8873
 
 # The owner of the repositories to which the sources push.
 RECEIVER = "restic-rest-server"
+
+MOUNT_POINTS = ("copy", "dev", "proc", "run", "sys")
 
 # PostgreSQL takes SIGINT for a fast shutdown, which still writes a checkpoint.
 STOPPING = ("KillSignal=SIGINT", "KillMode=mixed", "TimeoutStopSec=30min")
@@ -73,9 +76,17 @@ class Scratch:
         self.remove()
         self.work.mkdir(parents=True)
         if software is not None:
-            self.root.mkdir()
-            restic(self.source, "restore", software, target=self.root)
-            self.root.chmod(0o755)
+            self.unpack(software)
+
+    def unpack(self, software):
+        """Fills `root`. systemd writes to its mount points as root and follows links there, so we provide them."""
+        self.root.mkdir()
+        restic(self.source, "restore", software, target=self.root)
+        self.root.chmod(0o755)
+        for name in MOUNT_POINTS:
+            with suppress(FileNotFoundError):
+                (self.root / name).rename(self.directory / f"unused-{name}")
+            (self.root / name).mkdir()
 
     def hand_over(self):
         """Lets its programs change what is in the directories of `work`."""
