@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { itLong } from '../long.ts';
 import type { LiveDeployment } from '../operator.ts';
-import { formatAt, sh, STORE, VOLUME } from './backups.ts';
+import { describeRun, formatAt, sh, STORE, VOLUME } from './backups.ts';
 import { OFF_SITE_STORE, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
 
 type Hosts = Pick<LiveDeployment, 'fleet'>;
@@ -88,10 +88,12 @@ export function describeSandbox(get: () => Orchestrated): void {
       const tag = `keybuzz=${encodeURIComponent(JSON.stringify({ at, size: 1, items: 1 }))}`;
       const login = 'export $(sed -n 2,3p /etc/keybuzz-backup/repositories.ini)';
       await sh(real, STORE, `${login}\n${forgeSnapshot(tag, '/root')}`);
-      const result = await real.type(`restore off-site ${formatAt(at)}`);
+      const run = await real.run(`restore off-site ${formatAt(at)}`);
+      if (typeof run === 'string') throw new Error(run);
+      await real.type(`abandon ${run.runId}`);
       await sh(real, OFF_SITE_STORE, 'cd /srv/far/copy/snapshots; rm "$(ls -t | head -n 1)"');
       expect(await sh(real, STORE, 'find /root -name marker -print -delete')).toBe('');
-      expect(result).toMatch(/^failed.*restic/);
+      expect(describeRun(run)).toMatch(/^paused.*restic/);
     });
   });
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh kubectl.sh k3s-config.sh backup/hardening.sh
+# needs: lib.sh system.sh kubectl.sh k3s-config.sh hardening.sh
 #
 # Purpose: let this master push an etcd snapshot and the server token whenever the backup host wants them. Nothing restarts.
 # Inputs: BACKUP_ADDRESS, SECOND (of each minute, at which it looks for a request).

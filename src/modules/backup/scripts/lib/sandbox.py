@@ -9,6 +9,7 @@ A hacked source chooses the names, links and programs in its backups. Two rules 
 
 import ctypes
 import os
+import re
 import secrets
 import struct
 from pathlib import Path
@@ -112,9 +113,10 @@ def build_attached(properties, command):
 
     It passes on input, output and exit status. The unit stops with our own unit, even if that is killed.
     """
-    own_unit = Path("/proc/self/cgroup").read_text().strip().rpartition("/")[2]
+    own_units = re.findall(r"[^/\n]+\.(?:service|scope)$", Path("/proc/self/cgroup").read_text(), re.MULTILINE)
+    ties = [f"StopPropagatedFrom={name}" for name in own_units]
     unit = f"keybuzz-sandbox-{Path(command[0]).name}-{secrets.token_hex(4)}.service"
-    return build_command(unit, (*properties, f"StopPropagatedFrom={own_unit}"), command, "--wait", "--pipe")
+    return build_command(unit, (*properties, *ties), command, "--wait", "--pipe")
 
 
 def run_confined(properties, *command, stdin=""):
