@@ -80,12 +80,13 @@ def start_copy(scratch, plugins):
 
 @contextmanager
 def in_network(pid):
+    """Enters the network namespace of that process. The unit of a job only allows a setns that names the type."""
     with open("/proc/self/ns/net") as ours, open(f"/proc/{pid}/ns/net") as theirs:
-        os.setns(theirs)
+        os.setns(theirs, os.CLONE_NEWNET)
         try:
             yield
         finally:
-            os.setns(ours)
+            os.setns(ours, os.CLONE_NEWNET)
 
 
 class RabbitDriver(DumpDriver):
