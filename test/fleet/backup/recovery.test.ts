@@ -5,7 +5,7 @@ import { REDIS_PASSWORD, WORKERS_REDIS_CLI } from '../package/bastion.ts';
 import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
 import { OFF_SITE_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
-import { describeSandbox } from './sandbox.ts';
+import { describeSandbox, forgeSnapshot } from './sandbox.ts';
 
 const LIST_FILES = `find /etc/keybuzz -type f ! -name keybuzz.env ! -name bot.env \
   -exec stat -c '%n %a %U' {} + -exec sha256sum {} + | sort`;
@@ -136,6 +136,22 @@ describe('after a loss', () => {
 
   it('the bot is as isolated as before', async () => {
     expect(await readIsolation(real)).toMatch(/^pass/);
+  });
+
+  it("a forged off-site copy can't make `restore keybuzz` write to install-01 as root", async () => {
+    const tag = `keybuzz=${encodeURIComponent(JSON.stringify({ at: 4_000_000_000, identity: 'forged' }))}`;
+    const offSiteLogin = sheet.slice(sheet.indexOf('[off-site]')).split('\n').slice(1).join(' ');
+    await sh(real, STORE, `export ${offSiteLogin}\n${forgeSnapshot(tag, '/root', 'pushed/keybuzz')}`);
+    // The backup host forces the use of the off-site copy by refusing the login.
+    const output = await real.asRoot(
+      `systemctl stop keybuzz-worker keybuzz-bot; sed -i '/^REDIS_URL/s|$|?db=9|' /etc/keybuzz/keybuzz.env
+keybuzz restore keybuzz || true
+sed -i 's|?db=9$||' /etc/keybuzz/keybuzz.env; systemctl start keybuzz-worker keybuzz-bot`,
+      sheet.replace(/(RESTIC_REPOSITORY=.*:).*@/, '$1wrong@'),
+    );
+    await sh(real, OFF_SITE_STORE, 'cd /srv/far/copy/snapshots; rm "$(ls -t | head -n 1)"');
+    expect(await real.asRoot('find /root -name marker')).toBe('');
+    expect(output).toMatch(/from the off-site copy\ntar failed/);
   });
 
   itLong('a deploy makes all checks pass again', async () => {

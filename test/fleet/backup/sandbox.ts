@@ -23,9 +23,9 @@ with contextlib.suppress(store.BackupError):
 store.wait_for(60, lambda: not store.is_running(copy.unit))`;
 
 /** A shell command that pushes a snapshot whose restore creates the link `marker` in the directory `victim`. */
-export function forgeSnapshot(tag: string, victim: string): string {
+export function forgeSnapshot(tag: string, victim: string, folder = 'software/root'): string {
   const program = readFileSync(join(import.meta.dirname, 'forge-snapshot.py'), 'utf8');
-  return `python3 - ${tag} ${victim} <<'END'\n${program}\nEND`;
+  return `python3 - ${tag} ${victim} ${folder} <<'END'\n${program}\nEND`;
 }
 
 /**
