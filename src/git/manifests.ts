@@ -93,8 +93,10 @@ function findSharing(contents: Contents, line: ImageLine, release: Wanted, named
   }
   // Only the cluster shows a user that is defined outside of the repository.
   const namesake = release.namesakes.find((other) => !named.some((one) => one.namespace === other));
-  if (line.namespace !== '' || namesake === undefined) return undefined;
-  return `it names no namespace, and ${namesake}/${name} has no manifest of its own`;
+  const overlay = chain.find(({ isPatching }) => isPatching);
+  if (namesake === undefined || (line.namespace !== '' && overlay === undefined)) return undefined;
+  const cause = overlay === undefined ? 'it names no namespace' : `${quote(overlay.name)} changes it`;
+  return `${cause}, and ${namesake}/${name} has no manifest of its own`;
 }
 
 /** The one line that names the image of a release, and that of no other app. Throws GitError if there is none. */

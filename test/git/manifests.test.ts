@@ -66,7 +66,7 @@ describe('the line of an image', () => {
 describe('a file to apply', () => {
   function list(text: string, others: Record<string, string> = {}): object {
     const files = toContents({ 'base/a.yaml': `${manifest()}---\n${text}`, ...others });
-    return toList(files, findImageLine(files, RELEASE), RELEASE);
+    return toList(files, findImageLine(files, { ...RELEASE, namesakes: [] }), RELEASE);
   }
 
   it('is refused when an overlay patches it', () => {

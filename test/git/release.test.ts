@@ -78,6 +78,11 @@ describe('the commits of a release', () => {
     await expect(commit(COMMIT)).rejects.toThrow('in argo/apps.yml');
   });
 
+  it('are refused when the values of a chart outside of apps.git.path name the folder', async () => {
+    origin.push('argo/values.yaml', `prod: { repoURL: ${origin.url}, path: k8s/base }`);
+    await expect(commit(COMMIT)).rejects.toThrow('it is used by argo/values.yaml');
+  });
+
   it('are refused when a symbolic link leads to the file', async () => {
     origin.pushEntry('120000', 'prod', 'k8s/base');
     await expect(commit(COMMIT)).rejects.toThrow('may change more than shop/api');

@@ -21,6 +21,22 @@ const argo = (name: string, ...spec: Parameters<typeof argoSpec>) => define('App
 const flux = (name: string, path: string, spec: object = {}) =>
   define('Kustomization', name, { path, interval: '1m', sourceRef: { kind: 'GitRepository', name: 'git' }, ...spec });
 
+const template = (definition: string) => `{{- range .Values.environments }}${definition.slice(3)}{{- end }}`;
+
+const APPLIED = { ...BASE, 'argo/app.yaml': argo('api', 'base'), 'argo/kustomization.yaml': 'resources: [app.yaml]' };
+
+/** A manifest that names its namespace, and an overlay with these settings. */
+const overlay = (settings: object) => ({
+  ...BASE,
+  'base/api.yaml': manifest({ metadata: 'name: api, namespace: dev' }),
+  'overlay/kustomization.yaml': stringify({ resources: ['../base'], ...settings }),
+});
+
+const replace = (path: string) => ({
+  target: { kind: 'Deployment' },
+  patch: stringify([{ op: 'replace', path, value: 'shop' }]),
+});
+
 const find = (files: Files, release = {}) => findImageLine(toContents(files), { ...RELEASE, ...release });
 
 describe('a release through Git', () => {
@@ -140,9 +156,44 @@ describe('a release through Git', () => {
       'for the namespace shop',
     ],
     [
-      'a Flux Kustomization that moves whatever its variable names',
-      { ...BASE, 'flux/apps.yaml': flux('prod', './${APP}', { targetNamespace: 'shop' }) },
-      'for the namespace shop',
+      'a template that repeats an Application',
+      { ...BASE, 'apps.yaml': template(argo('api', 'base', { kustomize: { namePrefix: '{{ .prefix }}' } })) },
+      'apps.yaml, and it may be a template',
+    ],
+    [
+      'a template of a Flux Kustomization for a folder above the file',
+      { ...BASE, 'flux/apps.yaml': template(flux('prod', './', { targetNamespace: 'shop' })) },
+      'flux/apps.yaml, and it may be a template',
+    ],
+    [
+      'Applications in the values of a Helm chart',
+      { ...BASE, 'values.yaml': stringify({ applications: { dev: argoSpec('base'), prod: argoSpec('base') } }) },
+      'values.yaml, and it may be a template',
+    ],
+    [
+      'an Application that is valid YAML in a Helm chart',
+      { ...BASE, 'argo/Chart.yaml': '', 'argo/templates/app.yaml': argo('{{ .Release.Name }}', 'base') },
+      'installed several times',
+    ],
+    [
+      'an overlay that patches the Application',
+      { ...APPLIED, 'prod/kustomization.yaml': '{ resources: [../argo], patches: [{ path: prod.yaml }] }' },
+      'prod/kustomization.yaml, and it may change what Argo CD or Flux deploys',
+    ],
+    [
+      'an overlay that renames the Application',
+      { ...APPLIED, 'prod/kustomization.yaml': '{ resources: [../argo], namePrefix: prod- }' },
+      'prod/kustomization.yaml, and it has namePrefix',
+    ],
+    [
+      'a Flux source whose ref.name overrides another branch with ours',
+      {
+        ...DEV,
+        'flux.yaml':
+          flux('prod', './base') +
+          define('GitRepository', 'git', { url: URL, ref: { branch: 'other', name: 'refs/heads/main' } }),
+      },
+      'the Kustomization prod',
     ],
     [
       'a Flux Kustomization that two clusters include',
@@ -166,6 +217,22 @@ describe('a release through Git', () => {
 
   it('is refused when the cluster has an app of the same name that may come from the file', () => {
     expect(() => find(DEV, { namesakes: ['shop'] })).toThrow('shop/api has no manifest of its own');
+  });
+
+  it('is refused when an overlay patches the file, and the cluster has an app of the same name', () => {
+    const files = overlay({ patches: [{ path: 'patch.yaml' }] });
+    expect(find(files).file).toBe('base/api.yaml');
+    expect(() => find(files, { namesakes: ['shop'] })).toThrow('shop/api has no manifest of its own');
+  });
+
+  it.each([
+    ['the name', { patches: [replace('/metadata/name')] }],
+    ['the namespace', { patchesJson6902: [replace('/metadata/namespace')] }],
+    ['all metadata', { patches: [replace('/metadata')] }],
+    ['whatever its file says', { patches: [{ target: {}, path: 'patch.json' }] }],
+    ['the name by an option', { patches: [{ target: {}, patch: 'kind: A', options: { allowNameChange: true } }] }],
+  ])('is refused when a patch changes %s', (_, settings) => {
+    expect(() => find(overlay(settings))).toThrow('it has a patch that may change a name or namespace');
   });
 
   it("does not take another namespace's file for the app's, because of a kustomization that doesn't list it", () => {
@@ -207,9 +274,26 @@ describe('a release through Git', () => {
       },
     ],
     [
-      'an ApplicationSet with one folder for each app',
-      { ...DEV, 'apps.yaml': define('ApplicationSet', 'all', { template: { spec: argoSpec('{{path}}') } }) },
+      'an ApplicationSet with one folder and namespace for each app',
+      {
+        ...DEV,
+        'apps.yaml': define('ApplicationSet', 'all', {
+          template: { spec: argoSpec('{{path}}', { kustomize: { namespace: '{{path.basename}}' } }) },
+        }),
+      },
     ],
+    ['JSON patches of other fields', overlay({ patches: [replace('/spec/replicas'), replace('/metadata/labels/a')] })],
+    ...['OCIRepository', 'Bucket'].map((kind): [string, Files] => [
+      `a Flux Kustomization for the root of its ${kind}`,
+      { ...DEV, 'flux.yaml': flux('other', './', { sourceRef: { kind, name: 'other' } }) },
+    ]),
+    ...['tag', 'semver', 'commit'].map((key): [string, Files] => [
+      `a Flux source that follows a ${key}`,
+      {
+        ...DEV,
+        'flux.yaml': flux('prod', './base') + define('GitRepository', 'git', { url: URL, ref: { [key]: '1' } }),
+      },
+    ]),
     [
       'a Flux that applies its own definition, a patch for that, and another repository',
       {

@@ -62,8 +62,8 @@ export interface Manifests {
 /** The reader prints this and a file's name on stderr before it parses the file. */
 export const PARSING = 'parsing ';
 
-/** Matches every file that defines something of Argo CD or Flux. It is also valid for `git grep -E`. */
-export const CONTROLLER_KIND = /kind["']?: *["']?(Application|Kustomization|GitRepository)/;
+/** Matches every file that defines something of Argo CD or Flux, or has Helm values for that. It is also valid for `git grep -E`. */
+export const CONTROLLER_KIND = /kind["']?: *["']?(Application|Kustomization|GitRepository)|repoURL/;
 
 /** Whether a file has the extension of YAML. */
 export const isYaml = (file: string): boolean => /\.ya?ml$/.test(file);

@@ -75,11 +75,12 @@ function createTracer(uses: Use[]): (file: string) => { chain: Use[]; fork: Use[
       if (users.length > 1) fork = users;
       if (use === undefined || users.length > 1) break;
       visited.add(use.file);
-      // What lies beyond a controller deploys the controller's definition. It can repeat the app, but not change it.
-      if (isApplied) continue;
-      isApplied = use.user.isController;
-      const doubt = use.resources.includes(used) ? use.user.doubt : `it uses ${used} as a patch or as data`;
-      chain.add({ ...use, user: { ...use.user, doubt } });
+      let doubt = use.resources.includes(used) ? use.user.doubt : `it uses ${used} as a patch or as data`;
+      // A user beyond a controller deploys the controller's definition, so its namespace and images aren't the app's.
+      if (isApplied && use.user.isPatching) doubt ||= 'it may change what Argo CD or Flux deploys';
+      if (!isApplied) chain.add({ ...use, user: { ...use.user, doubt } });
+      else if (doubt !== '') chain.add({ ...use, images: [], user: { ...use.user, namespace: '', doubt } });
+      isApplied ||= use.user.isController;
     }
     for (const use of chain) {
       const components = use.components.filter((component) => !visited.has(component));

@@ -12,7 +12,7 @@ import {
 } from './contract.ts';
 import type { Parsed } from './documents.ts';
 
-// Finds everything in a repository that uses another of its files. Where it is unsure, it reports a use.
+// Finds everything in a repository that uses another of its files. docs/apps.md lists what it can't see.
 
 /** A user with what it uses. */
 export interface Use {
@@ -89,10 +89,10 @@ const ArgoSpec = z.object({
 const FluxSpec = z.looseObject({
   path: text,
   targetNamespace: text,
-  sourceRef: z.object({ name: text }).catch({ name: '' }),
+  sourceRef: z.object({ kind: text, name: text }).catch({ kind: '', name: '' }),
 });
 
-const FluxSource = z.object({ url: text, ref: z.object({ branch: text, tag: text }).catch({ branch: '', tag: '' }) });
+const FluxSource = z.object({ url: text, ref: z.record(z.string(), text).catch({}) });
 
 const Definition = z.object({
   kind: z.string(),
@@ -155,6 +155,12 @@ function createUse(file: string, targets: string[], user: Partial<User>): Use {
   return { user: { ...defaults, doubt: '', ...user }, file, targets, resources: targets, components: [], images: [] };
 }
 
+/** Only a patch with a target can rename or move an object. We don't read patch files, so each of them may do so. */
+function mayRename({ target, patch, options }: Settings): boolean {
+  const isHarmless = typeof patch === 'string' && !/\/metadata(?!\/labels|\/annotations)/.test(patch);
+  return target !== undefined && (!isHarmless || options !== undefined);
+}
+
 /** The use that these Kustomize settings make of other files. Their paths start at `folder`. */
 function readSettings(context: Context, file: string, folder: string, settings: Settings): Use {
   const keys = Object.keys(settings);
@@ -167,10 +173,12 @@ function readSettings(context: Context, file: string, folder: string, settings: 
     .filter((key) => !['resources', 'bases', 'components', ...unknown].includes(key))
     .flatMap((key) => listStrings(settings[key]).filter(isYaml))
     .map((reference) => reference.slice(reference.indexOf('=') + 1));
+  const patches = [settings.patches, settings.patchesJson6902].flat().map((one) => Settings.catch({}).parse(one));
+  const [doubted] = patches.some(mayRename) ? ['a patch that may change a name or namespace'] : unknown;
   const use = createUse(file, [...resources, ...listFiles(others)], {
     namespace: text.parse(settings.namespace),
     isPatching: keys.some((key) => !PLAIN.includes(key)),
-    doubt: unknown[0] === undefined ? '' : `it has ${unknown[0]}`,
+    doubt: doubted === undefined ? '' : `it has ${doubted}`,
   });
   // Argo CD writes an image as `name:tag` or `name=other:tag`.
   const images = Images.parse(settings.images).map((one) =>
@@ -197,13 +205,7 @@ function readController(
   user: Partial<User>,
 ): Use {
   const own = readSettings(context, file, resolve(path), settings);
-  // A template in the path usually stands for one folder of each app. If the controller also moves or renames what it
-  // finds, it may well deploy a folder again, so it counts for all that the template may match.
-  const start = path.search(/[{$]/);
-  const isCopying = start >= 0 && (own.user.namespace !== '' || own.user.doubt !== '');
-  const applied = isCopying
-    ? context.expand(resolve(dirname(`${path.slice(0, start)}x`)), true)
-    : context.expand(resolve(path), isRecursive);
+  const applied = context.expand(resolve(path), isRecursive);
   return {
     ...own,
     user: { ...own.user, isController: true, ...user },
@@ -238,7 +240,10 @@ function readControllers(context: Context, parsed: [string, Parsed[]][]): Use[] 
   const isForeign = (source: string): boolean => {
     const found = definitions.filter(({ kind, name }) => kind === 'GitRepository' && name === source);
     const specs = found.map(({ spec }) => FluxSource.parse(spec));
-    return specs.length > 0 && !specs.some(({ url, ref }) => mayFollowUs(context, url, ref.tag || ref.branch));
+    const follows = specs.map(({ url, ref }) =>
+      mayFollowUs(context, url, [ref.commit, ref.name, ref.semver, ref.tag, ref.branch].find(Boolean) ?? ''),
+    );
+    return follows.length > 0 && !follows.includes(true);
   };
   return definitions.flatMap(({ file, kind, name, spec }) => {
     const user = { name: `the ${kind} ${name} in ${file}` };
@@ -250,20 +255,23 @@ function readControllers(context: Context, parsed: [string, Parsed[]][]): Use[] 
     if (kind !== 'Kustomization') return [];
     const { path, targetNamespace, sourceRef, ...rest } = FluxSpec.parse(spec);
     // Without a path, Flux applies the whole repository. Without a source too, the definition is only a patch.
-    if ((path === '' && sourceRef.name === '') || isForeign(sourceRef.name)) return [];
+    if (path === '' && sourceRef.name === '') return [];
+    if (['OCIRepository', 'Bucket'].includes(sourceRef.kind) || isForeign(sourceRef.name)) return [];
     const settings = pickSettings({ ...rest, namespace: targetNamespace });
     return readController(context, file, { path, isRecursive: true, settings }, user);
   });
 }
 
-/** A definition that is a template, as in a Helm chart of Applications, still uses each path that it writes out. */
-function readTemplates({ files, expand }: Context, file: string, documents: Parsed[]): Use[] {
+/** A template of a definition is invalid YAML, and its values have no `kind`. Both may use each path that they name. */
+function readTemplates({ files, expand }: Context, file: string, documents: Parsed[]): Use {
   const starts = [0, ...documents.slice(1).map(({ document }) => document.range?.[0])];
-  return documents.flatMap(({ value }, index) => {
-    const source = value === undefined ? (files.get(file) ?? '').slice(starts[index], starts[index + 1]) : '';
-    const paths = CONTROLLER_KIND.test(source) ? (source.match(/(?<=\bpath: ["']?)[^\s"',}]+/g) ?? []) : [];
-    return paths.map((path) => createUse(file, expand(resolve(path)), { isController: true }));
+  const paths = documents.flatMap(({ value }, index) => {
+    const isObject = Settings.safeParse(value).data?.kind !== undefined;
+    const source = isObject ? '' : (files.get(file) ?? '').slice(starts[index], starts[index + 1]);
+    return CONTROLLER_KIND.test(source) ? (source.match(/(?<=\bpath["']?: +["']?)[^\s"',}]+/g) ?? []) : [];
   });
+  const targets = paths.flatMap((path) => expand(resolve(path), true));
+  return createUse(file, targets, { doubt: 'it may be a template, or the values for a template' });
 }
 
 /** Lists all users in a repository. `parse` returns the documents of a file. */
@@ -286,7 +294,7 @@ export function listUses(tree: Tree, parse: (file: string) => Parsed[]): Use[] {
     ...paths.filter(isKustomization).map((file) => readKustomization(context, file, parse(file))),
     ...linked.map(({ link, target }) => readKustomization(context, link, parse(target))),
     ...readControllers(context, definitions),
-    ...definitions.flatMap(([file, documents]) => readTemplates(context, file, documents)),
+    ...definitions.map(([file, documents]) => readTemplates(context, file, documents)),
     ...links.map(({ link, target }) => createUse(link, listWithin(target), { doubt: 'it is a symbolic link' })),
     ...paths.filter(isChart).map((chart) => {
       const templates = listWithin(resolve(dirname(chart), 'templates'));
