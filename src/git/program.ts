@@ -74,6 +74,6 @@ export const TOO_LARGE = 'KEYBUZZ_GIT_TOO_LARGE';
 export function tooLarge(reason: string): GitError {
   return new GitError(`Can't read the repository of apps.git: ${reason}.`, {
     code: TOO_LARGE,
-    fix: 'Revert the commit that caused this, or narrow apps.git.path in platform.yaml.',
+    fix: 'Revert the commit that caused this. docs/apps.md lists the limits.',
   });
 }

@@ -49,10 +49,13 @@ const DEPTH = 1000;
 /** How many files of a commit are read at most. */
 const FILES_MAX = 20_000;
 
+/** Our own commits are far smaller than this. `DEPTH` commits of this size fit into the limit on Git's output. */
+const COMMIT_BYTES_MAX = 16_000;
+
 const LINK_MODE = '120000';
 
-/** An entry of `git ls-tree -z` for a file or link. No tool can check out a path that is much longer. */
-const TREE_ENTRY = /(?<=^|\0)(\d+) blob (\w+)\t([^\0]{1,1024})\0/g;
+/** An entry of `git ls-tree -lz` for a file or link. It has the mode, ID, size and path. */
+const TREE_ENTRY = /(?<=^|\0)(\d+) blob (\w+) +(\w+)\t([^\0]+)\0/g;
 
 /** What the server has said, or else Git's first complaint. */
 function findComplaint(stderr: string): string {
@@ -67,7 +70,7 @@ function findComplaint(stderr: string): string {
 
 interface GitOptions {
   input?: string;
-  /** The start of the message after a failure, and the fix. */
+  /** For a command that talks to the server: the start of the message after a failure, and the fix. */
   failure?: { what: string; fix: string };
   /** The exit codes that mean success. */
   codes?: number[];
@@ -77,11 +80,12 @@ async function runGitForBytes(directory: string, args: string[], options: GitOpt
   const { input = '', failure = { what: 'Git failed', fix: '' }, codes = [0] } = options;
   const fail = (why: string) =>
     new GitError(`${failure.what}: ${why}.`, { code: 'KEYBUZZ_GIT_FAILED', fix: failure.fix });
-  const all = ['-C', directory, '-c', 'gc.autoDetach=false', ...args];
+  const all = ['-C', directory, '-c', 'gc.autoDetach=false', '-c', 'core.bigFileThreshold=32m', ...args];
   const { code, exceeded, stdout, stderr } = await runLimited('git', all, { input }).catch((error: unknown) => {
     throw fail(readField(error, 'code') === 'ENOENT' ? "git is not installed on the worker's machine" : String(error));
   });
-  if (exceeded === 'seconds') throw fail(`no response within ${LIMITS.seconds} s`);
+  if (exceeded === 'seconds' && options.failure !== undefined) throw fail(`no response within ${LIMITS.seconds} s`);
+  if (exceeded === 'seconds') throw tooLarge(`git ${args[0] ?? ''} took more than ${LIMITS.seconds} s`);
   if (exceeded !== undefined) throw tooLarge(`git ${args[0] ?? ''} printed more than ${LIMITS.outputMegabytes} MB`);
   if (code === null || !codes.includes(code)) throw fail(findComplaint(stderr));
   return stdout;
@@ -96,12 +100,19 @@ async function runGit(directory: string, args: string[], options?: GitOptions): 
  * checked out, so links, attributes and files that we don't need can't affect the worker's machine.
  */
 async function readFiles(directory: string, commit: string, source: Tree['source']): Promise<Tree> {
-  const listing = await runGit(directory, ['ls-tree', '-r', '-z', commit]);
-  const search = ['grep', '-lzE', '--no-color', CONTROLLER_KIND.source, commit, '--', '*.yaml', '*.yml'];
+  const listing = await runGit(directory, ['ls-tree', '-rlz', commit]);
+  // `git grep` loads each file whole, one for each of its threads.
+  for (const [, , , size, file = ''] of listing.matchAll(TREE_ENTRY)) {
+    const isHuge = isYaml(file) && Number(size) > LIMITS.outputMegabytes * 1e6;
+    if (isHuge) throw tooLarge(`${safeText(file.slice(0, 300))} is larger than ${LIMITS.outputMegabytes} MB`);
+  }
+  const search = ['grep', '-lzE', '--no-color', '--threads=1', CONTROLLER_KIND.source, commit, '--', '*.yaml', '*.yml'];
   const controllers = new Set((await runGit(directory, search, { codes: [0, 1] })).split('\0'));
   const path = resolve(source.path);
   const entries = [];
-  for (const [, mode, id = '', file = ''] of listing.matchAll(TREE_ENTRY)) {
+  for (const [, mode, id = '', , file = ''] of listing.matchAll(TREE_ENTRY)) {
+    // No tool can check out a path that is much longer.
+    if (file.length > 1024) continue;
     const isUser = mode === LINK_MODE || isKustomization(file) || isChart(file) || controllers.has(`${commit}:${file}`);
     if (isUser || (isYaml(file) && isWithin(path, file))) entries.push({ mode, id, file });
     if (entries.length > FILES_MAX) throw tooLarge(`it has more than ${FILES_MAX} manifests, overlays and links`);
@@ -123,8 +134,14 @@ async function readFiles(directory: string, commit: string, source: Tree['source
 
 async function readSnapshot(directory: string, commit: string, source: Tree['source']): Promise<Snapshot> {
   const contents = await readManifests(await readFiles(directory, commit, source));
-  const log = ['log', '-z', '--format=%B', `--max-count=${DEPTH}`, `--grep=^${RUN_TRAILER}`, commit, '--'];
-  return { ...contents, commit, messages: (await runGit(directory, log)).split('\0').filter(Boolean) };
+  const ids = await runGit(directory, ['rev-list', `--max-count=${DEPTH}`, `--grep=^${RUN_TRAILER}`, commit, '--']);
+  // Anyone can forge our trailer, and a revert doesn't take a huge message out of the history.
+  const sizes = await runGit(directory, ['cat-file', '--batch-check=%(objectsize) %(objectname)'], { input: ids });
+  const small = sizes.split('\n').filter((line) => Number.parseInt(line, 10) <= COMMIT_BYTES_MAX);
+  const log = ['log', '-z', '--format=%B', '--encoding=none', '--no-walk=unsorted', '--stdin'];
+  const input = small.map((line) => `${line.split(' ')[1] ?? ''}\n`).join('');
+  const messages = input === '' ? [] : (await runGit(directory, log, { input })).split('\0').filter(Boolean);
+  return { ...contents, commit, messages };
 }
 
 async function commitEdit(directory: string, parent: string, { file, text, message }: Edit): Promise<string> {

@@ -34,6 +34,17 @@ export function openOrigin() {
       git(clone, 'commit', `--message=Add ${file}`);
       git(clone, 'push', 'origin', 'HEAD:main');
     },
+    /** Adds a commit with this message. `levels` replaces all files with that many levels of ten empty folders each. */
+    addCommit(message: string, levels = 0): void {
+      const write = (input: string, ...args: string[]) =>
+        execFileSync('git', [...identity, ...args], { cwd: url, encoding: 'utf8', input }).trim();
+      let tree = levels === 0 ? 'main^{tree}' : write('', 'mktree');
+      for (let level = 0; level < levels; level += 1) {
+        const entry = `040000 tree ${tree}`;
+        tree = write(Array.from({ length: 10 }, (_, name) => `${entry}\t${name}\n`).join(''), 'mktree');
+      }
+      git(url, 'update-ref', 'refs/heads/main', write(message, 'commit-tree', '-p', 'main', tree));
+    },
     read: (file: string): string => git(url, 'show', `main:${file}`),
     /** The newest commits in this format of `git log`, the newest first. */
     log: (count: number, format = '%s'): string[] =>

@@ -1,7 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { LIMITS } from '../../src/git/program.ts';
 import { openRepository, type Repository } from '../../src/git/repository.ts';
 import { openOrigin, type Origin } from './origin.ts';
 
+const SECONDS = LIMITS.seconds;
 const EDIT = { file: 'k8s/api.yaml', text: 'new', message: 'Release' };
 
 describe('a Git repository', () => {
@@ -15,6 +17,7 @@ describe('a Git repository', () => {
   });
 
   afterEach(async () => {
+    LIMITS.seconds = SECONDS;
     await repository.close();
     origin.close();
   });
@@ -50,8 +53,9 @@ describe('a Git repository', () => {
   });
 
   it('refuses a commit whose manifests are too large, and reads the next one', async () => {
-    const text = '#'.repeat(33e6);
+    const text = '#'.repeat(17e6);
     origin.push('elsewhere/large.yaml', text);
+    origin.push('k8s/first.yaml', text);
     await repository.fetch();
     origin.push('k8s/large.yaml', text);
     const error: unknown = await repository.fetch().catch((error: unknown) => error);
@@ -59,7 +63,32 @@ describe('a Git repository', () => {
     // A check doesn't read that commit again.
     await expect(repository.peek()).rejects.toBe(error);
     origin.push('k8s/large.yaml', 'small');
-    expect((await repository.fetch()).files.size).toBe(2);
+    expect((await repository.fetch()).files.size).toBe(3);
+  });
+
+  it('refuses a huge YAML file outside of apps.git.path by its size, and ignores other huge files', async () => {
+    const text = '#'.repeat(33e6);
+    origin.push('elsewhere/large.bin', text);
+    await repository.fetch();
+    origin.push('elsewhere/large.yaml', text);
+    await expect(repository.fetch()).rejects.toThrow('elsewhere/large.yaml is larger than 32 MB');
+  });
+
+  it('does not read a commit again for a check when Git has run out of time on it', async () => {
+    origin.addCommit('Add a trillion empty folders', 12);
+    LIMITS.seconds = 3;
+    const error: unknown = await repository.fetch().catch((error: unknown) => error);
+    await expect(repository.peek()).rejects.toBe(error);
+    expect(error).toMatchObject({ message: expect.stringContaining('git ls-tree took more than 3 s') });
+  });
+
+  it('skips a huge commit message, and reads the others with the newest first', async () => {
+    const [older, newer] = ['Older\n\nKeyBuzz-Run: 1\n', 'Newer\n\nKeyBuzz-Run: 2\n'];
+    origin.addCommit(`Forged\n\nKeyBuzz-Run: ${'x'.repeat(33e6)}`);
+    expect((await repository.fetch()).messages).toEqual([]);
+    origin.addCommit(older);
+    origin.addCommit(newer);
+    expect((await repository.fetch()).messages).toEqual([newer, older]);
   });
 
   it('names a branch that is missing', async () => {
