@@ -37,6 +37,7 @@
 #  cluster: keybuzz-galera
 #  database: erpnext
 #  gcache: 1G
+#  otherNodes: []
 
 #minio:
 #  drivesPerNode: 1

@@ -114,6 +114,20 @@ function statusInventory(call: Call): ScriptResult {
   ]);
 }
 
+/** A host without base has no firewall, so every port of a running service is open. */
+function statusPorts(call: Call): ScriptResult {
+  const hosts = [...call.world.values()];
+  return facts(
+    listInput(call, 'TARGETS').map((target) => {
+      const [address = '', ports = ''] = target.split('=');
+      const host = hosts.find((one) => one.address === address);
+      if (host === undefined) return [`open.${address}`, 'silent'];
+      const open = host.deployed.has(DEPLOY) ? [] : listOpenPorts(host);
+      return [`open.${address}`, open.filter((port) => ports.split(',').includes(String(port))).join()];
+    }),
+  );
+}
+
 /** A service is installed where its module was deployed; applications are in K3s, so any host will do. */
 function statusService(call: Call): ScriptResult {
   const { world, host } = call;
@@ -173,5 +187,6 @@ export const BASE_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>
   'base/status-boot.sh': statusBoot,
   'base/status-host.sh': statusHost,
   'base/status-service.sh': statusService,
+  'base/status-ports.sh': statusPorts,
   'inventory/status-host.sh': statusInventory,
 };

@@ -189,6 +189,8 @@ const probe = simulateWriteProbe('mariadb', 'each node', (target) => {
 export const MARIADB_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [INSTALL]: install,
   [BOOTSTRAP]: bootstrap,
+  // The node that bootstraps the cluster has already made the list.
+  'mariadb/deploy-allowlist.sh': () => ({ lines: [], exitCode: 0 }),
   [JOIN]: join,
   [ACCOUNTS]: deployCluster,
   'mariadb/status-server.sh': statusServer,

@@ -179,6 +179,9 @@ const Mariadb = section({
   gcache: text(/^[1-9]\d{0,5}[MG]$/, 'Write a size such as 512M or 1G.')
     .default('1G')
     .describe('Recent writes that a node keeps, so that another can rejoin without a full copy'),
+  otherNodes: list(address, 0)
+    .default([])
+    .describe('Addresses that may join Galera besides the three nodes, such as an arbitrator'),
 });
 
 /** Names with `/` between them. The first may be a registry with a port. */

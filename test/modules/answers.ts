@@ -1,4 +1,6 @@
-import type { HostAnswer } from '../../src/modules/contract/checks.ts';
+import type { CheckResult, HostAnswer } from '../../src/modules/contract/checks.ts';
+import type { Module } from '../../src/modules/contract/module.ts';
+import { CLUSTER_PORTS } from '../../src/modules/shared/cluster-ports.ts';
 
 /** Changed facts of one host. */
 export type Fault = [host: string, facts: Record<string, string>];
@@ -17,4 +19,14 @@ export function silentAnswers(healthy: readonly HostAnswer[], hosts: readonly st
   return healthy.map((answer) =>
     hosts.includes(answer.host) ? { ...answer, outcome: 'unknown', facts: {}, reason: 'no answer in 20 s' } : answer,
   );
+}
+
+/** The IDs of the checks that a module defines itself. test/modules/shared/cluster-ports.test.ts tests the shared one. */
+export function listOwnChecks({ checks }: Pick<Module, 'checks'>): string[] {
+  return checks.map(({ id }) => id).filter((id) => id !== CLUSTER_PORTS.id);
+}
+
+/** The results of these checks. */
+export function keepOwnResults(results: readonly CheckResult[]): CheckResult[] {
+  return results.filter(({ check }) => check !== CLUSTER_PORTS.id);
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { MODULES } from '../../src/modules/index.ts';
 import { CHECKS_PAGE, committedSection, describedChecks, formatSection } from '../fleet/checks-page.ts';
+import { listOwnChecks } from './answers.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const page = readFileSync(CHECKS_PAGE, 'utf8');
@@ -11,9 +12,9 @@ describe('docs/checks.md', () => {
   it('says for every module with tests on real hosts what makes each of its checks fail', () => {
     const tested = MODULES.filter(({ name }) => existsSync(join(ROOT, 'test/fleet', name)));
     expect(tested.length).toBeGreaterThan(8);
-    for (const { name, checks } of tested) {
-      const described = [...describedChecks(page, name)].sort();
-      expect([name, ...described]).toEqual([name, ...checks.map(({ id }) => id).sort()]);
+    for (const module of tested) {
+      const described = [...describedChecks(page, module.name)].sort();
+      expect([module.name, ...described]).toEqual([module.name, ...listOwnChecks(module).sort()]);
     }
   });
 

@@ -16,7 +16,7 @@ const calls: (HostWork & { script: string })[] = [
   ...steps.flatMap((step) =>
     step.kind === 'script' ? step.work.map((work) => ({ ...work, script: step.script })) : [],
   ),
-  ...MODULES.flatMap((module) => module.probes(inventory)),
+  ...MODULES.flatMap((module) => [...module.probes(inventory), ...(module.outsideProbes?.(inventory) ?? [])]),
 ];
 const scripts = allScripts();
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { planChecklist } from '../../src/commands/planning/stages.ts';
+import type { HostAnswer } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { createModules } from '../../src/modules/index.ts';
 import { defineModule } from '../../src/modules/shared/define-module.ts';
@@ -16,7 +17,13 @@ const qdrant = defineModule({
   number: 12,
   title: 'Qdrant',
   requires: ['base'],
-  roles: { servers: { hosts: { role: 'vectordb' }, count: 1, ports: { qdrant: ['6333', '6334 from any'] } } },
+  roles: {
+    servers: {
+      hosts: { role: 'vectordb' },
+      count: 1,
+      ports: { qdrant: ['6333 from network', '6334 from any', '6335 from peers'] },
+    },
+  },
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 20 }],
   read: () => ({ isUp: true }),
   checks: [
@@ -30,6 +37,15 @@ const qdrant = defineModule({
   ],
   checklist: [{ section: 'stateful', title: 'Qdrant' }],
 });
+
+/** The answer for the check `cluster-ports`, which the module gets for its port `from peers`. */
+const PORTS_CLOSED: HostAnswer = {
+  host: 'install-01',
+  outcome: 'ok',
+  facts: { 'open.10.0.0.136': '' },
+  checks: [],
+  reason: '',
+};
 
 const modules = createModules([qdrant]);
 
@@ -51,13 +67,13 @@ describe('a module that is added to the list', () => {
     const run = new RunSimulator(requested(plan));
     for (let next = run.settle(); next.do === 'ask-checks'; next = run.settle()) {
       const { step } = next;
-      const results = step === 'qdrant-checks' ? qdrant.assess(inventory, []) : [];
+      const results = step === 'qdrant-checks' ? qdrant.assess(inventory, [PORTS_CLOSED]) : [];
       run.append({ type: 'checks.answered', step, results, hosts: [] });
       run.append({ type: 'step.finished', step, outcome: 'ok', reason: '', fix: '' });
     }
     const lines = buildChecklist(run.state, modules)?.lines;
     expect(lines?.filter(({ section }) => section === 'Stateful')).toMatchObject([
-      { title: 'Qdrant', answer: 'pass', evidence: '1 of 1 check passed' },
+      { title: 'Qdrant', answer: 'pass', evidence: '2 of 2 checks passed' },
       { title: 'Backups' },
     ]);
   });
@@ -69,7 +85,11 @@ describe('a module that is added to the list', () => {
         .probes(inventory)
         .flatMap(({ host, inputs }) => (host === name ? (inputs.RULES ?? []) : []))
         .filter((rule) => rule.startsWith('qdrant '));
-    expect(rulesOn('vector-db-01')).toEqual(['qdrant tcp 6333 10.0.0.0/16', 'qdrant tcp 6334 any']);
+    expect(rulesOn('vector-db-01')).toEqual([
+      'qdrant tcp 6333 10.0.0.0/16',
+      'qdrant tcp 6334 any',
+      'qdrant tcp 6335 10.0.0.136',
+    ]);
     expect(rulesOn('redis-01')).toEqual([]);
     expect(base.locks).toContain('qdrant');
   });

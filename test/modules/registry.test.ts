@@ -8,6 +8,7 @@ import type { Module } from '../../src/modules/contract/module.ts';
 import { Step, type ScriptStep } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule, MODULES } from '../../src/modules/index.ts';
+import { keepOwnResults } from './answers.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const inventory = loadInventory(join(ROOT, 'inventory/servers.tsv'));
@@ -118,9 +119,9 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
   });
 
   it('passes no check that depends on hosts when none of them answers', () => {
-    const results = module
-      .assess(inventory, [])
-      .filter(({ check }) => !ANSWERED_BY_FILE.includes(`${module.name}/${check}`));
+    const results = keepOwnResults(module.assess(inventory, [])).filter(
+      ({ check }) => !ANSWERED_BY_FILE.includes(`${module.name}/${check}`),
+    );
     expect(results.length).toBeGreaterThan(0);
     for (const { check, answer } of results) expect([check, answer]).toEqual([check, 'unknown']);
   });

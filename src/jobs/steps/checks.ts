@@ -142,14 +142,20 @@ export async function askProbes(
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const probes = module.probes(inventory).filter(({ host }) => isIncluded(host));
   const asking = probes.map((probe) => queue.add(() => askHost(context, module, probe, signal)));
+  const outside = (module.outsideProbes?.(inventory) ?? []).map((probe) => askHost(context, module, probe, signal));
   const cloud = hosts === undefined ? askCloud(context, module, signal) : Promise.resolve([]);
   const git = module.name === APPS_MODULE ? askGit(context) : Promise.resolve([]);
-  const [replies, cloudAnswers, gitAnswers] = await Promise.all([Promise.all(asking), cloud, git]);
+  const [replies, outsideReplies, cloudAnswers, gitAnswers] = await Promise.all([
+    Promise.all(asking),
+    Promise.all(outside),
+    cloud,
+    git,
+  ]);
   // Probes that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
   const assessed = { ...inventory, hosts: inventory.hosts.filter(({ name }) => isIncluded(name)) };
   const answers = [...replies.map(({ answer }) => answer), ...cloudAnswers];
-  const reports = [...answers, ...gitAnswers];
+  const reports = [...answers, ...outsideReplies.map(({ answer }) => answer), ...gitAnswers];
   const results = module.assess(assessed, reports).map(redactResult);
   const apps = results.flatMap((result) => result.apps ?? []).map(({ name }) => name);
   if (apps.length > 0) await saveKnownApps(context.store, apps);

@@ -16,7 +16,9 @@ export const BACKUP = 'backup';
 const SETTINGS = '/etc/keybuzz-backup';
 const REPOSITORIES = `${SETTINGS}/repositories.ini`;
 
-const ROLES = { stores: { hosts: { role: 'backup' }, count: 1, ports: { backup: ['8000', '8873'] } } };
+const ROLES = {
+  stores: { hosts: { role: 'backup' }, count: 1, ports: { backup: ['8000 from network', '8873 from network'] } },
+} as const;
 
 const getName = ({ name }: Source) => name;
 

@@ -2,6 +2,7 @@ import type { Check } from '../shared/checks.ts';
 import { DAYS_LEFT_WARN, describeDaysLeft } from '../shared/disk.ts';
 import { eachHost, expectFact, expectSetting } from '../shared/each-host.ts';
 import { attempt, fail, toCheckResult, unknown, warn, type Findings } from '../shared/findings.ts';
+import { describePorts } from '../shared/ports.ts';
 import { readVitals, type Fleet, type Settings } from './state.ts';
 
 /** Percent of a file system, or of its inodes, above which a check warns and fails. */
@@ -21,6 +22,24 @@ const splitList = (list: string | undefined): string[] => [...new Set(list?.spli
 
 function expectSettings(actual: Settings, wanted: Settings): Findings {
   return Object.entries(wanted).map(([name, value]) => expectSetting(name, () => actual[name], value));
+}
+
+/** Rules that somebody else has added, and that open ports of a cluster to a whole network. */
+function describeWidened(widened: readonly { port: string; from: string }[]): Findings {
+  return [...new Set(widened.map(({ from }) => from))].map((network) => {
+    const ports = describePorts(widened.filter(({ from }) => from === network).map(({ port }) => port));
+    return {
+      ...fail(`A rule that KeyBuzz did not add opens the cluster's ${ports} to ${network}`),
+      fix: 'Narrow that rule as docs/ports.md describes, but only after `deploy base` has added the rules for the nodes.',
+    };
+  });
+}
+
+/** Our own rules that admit more than the inventory needs. Nothing is cut off meanwhile, so they only warn. */
+function describeOutdated(ports: readonly string[]): Findings {
+  if (ports.length === 0) return [];
+  const found = warn(`Outdated rules admit too many hosts to ${describePorts(ports)}`);
+  return { ...found, fix: 'Type `deploy base` to replace them.' };
 }
 
 /** Adds what the digest says about security updates. */
@@ -87,7 +106,7 @@ export const CHECKS: Check<Fleet>[] = [
     title: 'Firewall is on with all rules',
     failure: 'The firewall is off or lacks rules',
     criterion:
-      "UFW is on, drops incoming packets by default (IPv6 too) and has every rule of the host's role, unblocked; Docker publishes no port past them",
+      "UFW is on, drops incoming packets by default (IPv6 too) and has every rule of the host's role, unblocked; neither Docker nor another rule opens a port past them; an outdated rule of ours is a warning",
     passText: (hosts) => `The firewall has all rules on ${hosts}`,
     test({ facts }) {
       if (facts.firewall !== 'on') return fail('The firewall is off');
@@ -105,6 +124,8 @@ export const CHECKS: Check<Fleet>[] = [
             fail(`Container ${container} publishes port ${port} to everyone`),
           ),
         ),
+        attempt(() => describeWidened(facts['firewall.widened'])),
+        describeOutdated(splitList(facts['firewall.outdated'])),
       ];
     },
   }),

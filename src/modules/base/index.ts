@@ -1,7 +1,7 @@
 import { ConfigError } from '../../core/errors.ts';
 import { overlaps } from '../../core/networks.ts';
 import type { Inventory } from '../../inventory/index.ts';
-import type { Module, Role } from '../contract/module.ts';
+import type { Module, Roles } from '../contract/module.ts';
 import { defineModule } from '../shared/define-module.ts';
 import { checksStep, type ScriptTask } from '../shared/steps.ts';
 import { splitIntoBatches } from './batches.ts';
@@ -29,14 +29,15 @@ function assertHostsInNetwork({ hosts, platform: { network } }: Inventory): void
  * In the first batch one host goes first, as a trial of everything including sshd and firewall. The script succeeds only when
  * its changes are in effect. There is no gate of checks: one that fails on a broken host would keep Resume from repairing it.
  */
-function deployBatches(inventory: Inventory, roles: readonly Role[], rollbackSeconds: number): ScriptTask[] {
+function deployBatches(inventory: Inventory, clusters: readonly Roles[], rollbackSeconds: number): ScriptTask[] {
+  const roles = clusters.flatMap((cluster) => Object.values(cluster));
   return splitIntoBatches(inventory, roles).map((hosts, index, { length }) => ({
     id: `host-${index + 1}`,
     title: `Set up ${hosts.length === 1 ? (hosts[0]?.name ?? '') : `${hosts.length} hosts`} (batch ${index + 1} of ${length})`,
     effect: 'The firewall blocks ports that no rule allows',
     script: 'deploy-host.sh',
     on: hosts,
-    inputs: (host) => hostInputs(host, inventory, roles),
+    inputs: (host) => hostInputs(host, inventory, clusters),
     order: index === 0 ? 'first-then-rest' : 'together',
     timeoutSeconds: 900,
     confirm: {
@@ -55,7 +56,7 @@ export function createBase(
   modules: readonly Pick<Module, 'locks' | 'roles'>[],
   rollbackSeconds = ROLLBACK_SECONDS,
 ): Module {
-  const roles = modules.flatMap((module) => Object.values(module.roles ?? {}));
+  const clusters = modules.map(({ roles = {} }) => roles);
   const must = CHECKS.filter(({ isBeyondDeploy }) => !isBeyondDeploy).map(({ id }) => id);
   return defineModule({
     name: 'base',
@@ -68,7 +69,12 @@ export function createBase(
     hosts: ({ hosts }) => hosts,
     inputs: () => ({ ROLLBACK_SECONDS: String(rollbackSeconds) }),
     status: (site) => [
-      { script: 'status-host.sh', on: site.hosts, inputs: (host) => hostInputs(host, site, roles), timeoutSeconds: 45 },
+      {
+        script: 'status-host.sh',
+        on: site.hosts,
+        inputs: (host) => hostInputs(host, site, clusters),
+        timeoutSeconds: 45,
+      },
     ],
     checks: CHECKS,
     read: readFleet,
@@ -85,7 +91,7 @@ export function createBase(
     operations: {
       deploy(site) {
         assertHostsInNetwork(site);
-        return [...deployBatches(site, roles, rollbackSeconds), checksStep('checks', 'Check all hosts', must, 120)];
+        return [...deployBatches(site, clusters, rollbackSeconds), checksStep('checks', 'Check all hosts', must, 120)];
       },
     },
   });

@@ -1,10 +1,13 @@
 import { listLoadBalancers, select, getSshPort, type Host, type Inventory } from '../../inventory/index.ts';
-import type { Role } from '../contract/module.ts';
+import type { Roles } from '../contract/module.ts';
 import type { Inputs } from '../contract/plan.ts';
+import { listPortNumbers } from '../shared/ports.ts';
 import { listFirewallRules, listSshSources } from './firewall-rules.ts';
 
-/** The inputs of deploy-host.sh and status-host.sh. `roles` are those of the modules that run on the hosts. */
-export function hostInputs(host: Host, inventory: Inventory, roles: readonly Role[]): Inputs {
+/** The inputs of deploy-host.sh and status-host.sh. `clusters` has the roles of each module that runs on the hosts. */
+export function hostInputs(host: Host, inventory: Inventory, clusters: readonly Roles[]): Inputs {
+  const rules = listFirewallRules(host, inventory, clusters);
+  const clusterRules = rules.filter(({ isClusterOnly }) => isClusterOnly);
   const { platform } = inventory;
   const [orchestrator = host] = select(inventory, { role: 'orchestrator' });
   const pairs = (values: Readonly<Record<string, string>>) =>
@@ -24,8 +27,9 @@ export function hostInputs(host: Host, inventory: Inventory, roles: readonly Rol
       ...inventory.hosts.map(({ privateIp }) => privateIp),
       ...listLoadBalancers(platform).map(({ address }) => address),
     ],
-    RULES: listFirewallRules(host, inventory, roles).map(
-      ({ name, protocol, port, from }) => `${name} ${protocol} ${port} ${from}`,
-    ),
+    CLUSTER_PORTS: [
+      ...new Set(clusterRules.flatMap((rule) => listPortNumbers(rule).map((port) => `${port}/${rule.protocol}`))),
+    ],
+    RULES: rules.map(({ name, protocol, port, from }) => `${name} ${protocol} ${port} ${from}`),
   };
 }

@@ -26,6 +26,8 @@ const HOST = {
     'firewall.policy': text,
     'firewall.missing': text,
     'firewall.blocked': text.optional(),
+    'firewall.outdated': text.optional(),
+    'firewall.widened': groups(z.object({ port: text, from: text })).default([]),
     'firewall.published': groups(z.object({ container: text, port: text })).default([]),
     sshd: text,
     'sshd.lockout': text.optional(),

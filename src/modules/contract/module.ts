@@ -1,5 +1,5 @@
 import { ConfigError } from '../../core/errors.ts';
-import type { Host, Inventory, Selector } from '../../inventory/index.ts';
+import type { Host, Inventory, Platform, Selector } from '../../inventory/index.ts';
 import type { BackupSource } from './backups.ts';
 import type { CheckResult, CheckSpec, HostAnswer, NamedRepair } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
@@ -63,6 +63,20 @@ export interface Refusal {
   fix: string;
 }
 
+/**
+ * Who may connect to a port.
+ *
+ * - `peers`: the hosts of the same role, as for replication or elections.
+ * - `cluster`: the hosts of all roles of the module, such as its nodes and their proxies.
+ * - `network`: the whole private network. The port must ask for a login, or offer nothing worth protecting.
+ * - `pods`, `services`: the networks `k3s.pods` and `k3s.services` of platform.yaml.
+ * - `any`: the Internet too.
+ */
+export type PortSource = 'peers' | 'cluster' | 'network' | 'pods' | 'services' | 'any';
+
+/** A port and who may connect to it: `5432 from network`, `2379:2380 from peers`, `8472/udp from cluster`, `any from pods`. */
+export type Port = `${number | `${number}:${number}` | `${number}/udp` | 'any'} from ${PortSource}`;
+
 /** Equivalent hosts that a module needs. They must reach each other, and only some of them are changed at a time. */
 export interface Role {
   hosts: Selector;
@@ -73,12 +87,10 @@ export interface Role {
   advice?: string;
   /** Sorts the hosts; default: as in the inventory. A new cluster starts on the first. */
   order?: (a: Host, b: Host) => number;
-  /**
-   * Ports to open, by service: `5432`, `2379:2380`, `8472/udp`. They are open to the private network unless another source
-   * is given: `80 from any`, `any from pods`. The sources `pods` and `services` are the networks `k3s.pods` and
-   * `k3s.services` of platform.yaml.
-   */
-  ports?: Readonly<Record<string, readonly string[]>>;
+  /** The ports to open, by service. `base` makes firewall rules of them, and the check `cluster-ports` tries them. */
+  ports?: Readonly<Record<string, readonly Port[]>>;
+  /** The addresses of peers that are not hosts of this role, such as an arbitrator. */
+  otherPeers?: (platform: Platform) => readonly string[];
 }
 
 /** A module's roles by name. */
@@ -168,6 +180,8 @@ export interface Module {
   /** The steps that follow `restart` and `reboot`, for modules whose nodes don't catch up by themselves. */
   catchUp?: (inventory: Inventory, restarted: Restarted) => Step[];
   probes(inventory: Inventory): Probe[];
+  /** Probes on hosts that only look at the module from outside. If such a host is unreachable, the module is no less healthy. */
+  outsideProbes?: (inventory: Inventory) => Probe[];
   /** Its resources at Hetzner. The worker compares them with the current state; `assess` gets that as host `hetzner`. */
   cloud?(inventory: Inventory): DesiredCloud;
   /** Returns exactly one result per check, in the order of `checks`; `unknown` when hosts didn't answer. */

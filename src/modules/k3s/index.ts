@@ -11,10 +11,11 @@ import { INGRESS_NAMESPACE, PORTS, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } 
 import { MANIFESTS } from './manifests.ts';
 import { assertRoomForNodes, testPorts } from './networks.ts';
 
-const NODE_PORTS = ['8472/udp', '10250'];
+/** Flannel's VXLAN, which has no login, and the kubelet. */
+const NODE_PORTS = ['8472/udp from cluster', '10250 from cluster'] as const;
 
 /** Pods and services must reach the nodes as well (docs.k3s.io, "Requirements"). */
-const POD_NETWORKS = { pods: ['any from pods', 'any from services'] };
+const POD_NETWORKS = { pods: ['any from pods', 'any from services'] } as const;
 
 /** A deploy starts K3s where it is stopped, and never restarts it. */
 const START = { effect: 'Nothing restarts', timeoutSeconds: 900 };
@@ -33,14 +34,18 @@ export const k3s = defineCluster({
     servers: {
       hosts: { role: 'k3s', subrole: 'master' },
       count: SERVER_COUNT,
-      ports: { k3s: [...NODE_PORTS, '6443', '2379:2380'], ...POD_NETWORKS },
+      ports: { k3s: [...NODE_PORTS, '6443 from network', '2379:2380 from peers'], ...POD_NETWORKS },
     },
     // With two, one can be drained.
     workers: {
       hosts: { role: 'k3s', subrole: 'worker' },
       count: 2,
       isMinimum: true,
-      ports: { k3s: NODE_PORTS, ingress: ['80', '443', '10254'], ...POD_NETWORKS },
+      ports: {
+        k3s: NODE_PORTS,
+        ingress: ['80 from network', '443 from network', '10254 from network'],
+        ...POD_NETWORKS,
+      },
     },
   },
   credentials: [

@@ -1,7 +1,9 @@
 import { withNetmask } from '../../core/networks.ts';
+import type { Role } from '../contract/module.ts';
 import { defineCluster } from '../shared/define-cluster.ts';
 import { withAddresses } from '../shared/inputs.ts';
 import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
+import { listPeerAddresses } from '../shared/ports.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { listBackupSources } from './backups.ts';
@@ -21,26 +23,31 @@ const MARIADB: Installation = {
   data: [DATA],
 };
 
+const SERVERS: Role = {
+  hosts: { role: 'db', subrole: 'mariadb' },
+  count: SERVER_COUNT,
+  // Galera has no login: whoever joins the cluster reads and changes all data.
+  ports: {
+    mariadb: ['3306 from network', '4567 from peers', '4567/udp from peers', '4568 from peers', '4444 from peers'],
+  },
+  otherPeers: ({ mariadb }) => mariadb.otherNodes,
+};
+
 /** Module 7: a Galera cluster of three MariaDB nodes, all of which accept writes. */
 export const mariadb = defineCluster({
   name: 'mariadb',
   aliases: ['mysql', 'maria', 'galera'],
   number: 7,
   title: 'MariaDB',
-  roles: {
-    servers: {
-      hosts: { role: 'db', subrole: 'mariadb' },
-      count: SERVER_COUNT,
-      ports: { mariadb: ['3306', '4567', '4567/udp', '4568', '4444'] },
-    },
-  },
+  roles: { servers: SERVERS },
   credentials: CREDENTIALS,
-  inputs: ({ platform }) => ({
-    CLUSTER: platform.mariadb.cluster,
-    DATABASE: platform.mariadb.database,
-    GCACHE: platform.mariadb.gcache,
+  inputs: (site) => ({
+    CLUSTER: site.platform.mariadb.cluster,
+    DATABASE: site.platform.mariadb.database,
+    GCACHE: site.platform.mariadb.gcache,
+    ALLOWLIST: listPeerAddresses(SERVERS, site),
     // MariaDB's accounts don't take CIDR notation.
-    NETWORK: withNetmask(platform.network),
+    NETWORK: withNetmask(site.platform.network),
   }),
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 60 }],
@@ -81,6 +88,17 @@ export const mariadb = defineCluster({
       script: 'bootstrap-server.sh',
       on: servers,
       timeoutSeconds: 300,
+    },
+    // Before any node joins, as that may be a new one. A node that bootstraps the cluster makes the list by itself.
+    {
+      id: 'allowlist',
+      title: "Admit only the cluster's nodes",
+      effect: 'Galera refuses every other address, and nothing restarts',
+      script: 'deploy-allowlist.sh',
+      on: servers,
+      order: 'one-by-one',
+      onlyChanged: true,
+      timeoutSeconds: 60,
     },
     {
       id: 'servers',

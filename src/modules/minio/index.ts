@@ -48,7 +48,8 @@ export const minio = defineCluster({
       advice: 'Once MinIO has data, its nodes are fixed. README.md of the module explains how to move to others.',
       // MinIO's data depends on the order of the nodes, and rows of servers.tsv may move.
       order: (a, b) => (a.name < b.name ? -1 : 1),
-      ports: { minio: ['9000', '9001'] },
+      // The nodes talk to each other on the port of S3, and sign their requests.
+      ports: { minio: ['9000 from network', '9001 from network'] },
     },
   },
   credentials: [

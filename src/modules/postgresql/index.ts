@@ -57,9 +57,18 @@ export const postgresql = defineCluster({
     servers: {
       hosts: { stack: 'patroni-node' },
       count: SERVER_COUNT,
-      ports: { postgresql: ['5432', '8008', '7000', '6432', '2379:2380'] },
+      // HAProxy asks Patroni's REST API on 8008 for the primary.
+      ports: {
+        postgresql: [
+          '5432 from network',
+          '8008 from cluster',
+          '7000 from peers',
+          '6432 from network',
+          '2379:2380 from peers',
+        ],
+      },
     },
-    proxies: haproxyRole('5432', '5433', '6432'),
+    proxies: haproxyRole('5432 from network', '5433 from network', '6432 from network'),
   },
   credentials: [
     { name: 'POSTGRES_PASSWORD', bytes: 32, importedFrom: SUPERUSER_PASSWORD, files: [PATRONI.config] },

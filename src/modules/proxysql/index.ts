@@ -32,7 +32,7 @@ export const proxysql = defineCluster({
     proxies: {
       hosts: { role: 'db_proxy', subrole: 'proxysql' },
       count: 2,
-      ports: { proxysql: ['3306'] },
+      ports: { proxysql: ['3306 from network'] },
     },
     servers: { hosts: { role: 'db', subrole: 'mariadb' }, count: SERVER_COUNT },
   },

@@ -39,9 +39,9 @@ export const rabbitmq = defineCluster({
     servers: {
       hosts: { role: 'queue', subrole: 'rabbitmq' },
       count: SERVER_COUNT,
-      ports: { rabbitmq: ['5672', '15672', '25672', '4369'] },
+      ports: { rabbitmq: ['5672 from network', '15672 from network', '25672 from peers', '4369 from peers'] },
     },
-    proxies: haproxyRole('5672'),
+    proxies: haproxyRole('5672 from network'),
   },
   credentials: [
     { name: 'ERLANG_COOKIE', bytes: 32, files: [COOKIE] },

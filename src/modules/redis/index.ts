@@ -45,10 +45,16 @@ export const redis = defineCluster({
   title: 'Redis',
   locks: ['haproxy', 'redis'],
   roles: {
-    servers: { hosts: { role: 'redis' }, count: SERVER_COUNT, order: seedFirst, ports: { redis: ['6379', '26379'] } },
+    servers: {
+      hosts: { role: 'redis' },
+      count: SERVER_COUNT,
+      order: seedFirst,
+      // The proxies ask the Sentinels for the primary. Applications go through the proxies.
+      ports: { redis: ['6379 from network', '26379 from cluster'] },
+    },
     // The first primary of a new cluster; afterwards the Sentinels choose it.
     seed: { hosts: { role: 'redis', subrole: 'master' }, count: 1 },
-    proxies: haproxyRole('6379'),
+    proxies: haproxyRole('6379 from network'),
   },
   credentials: [
     {

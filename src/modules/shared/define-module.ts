@@ -4,6 +4,8 @@ import type { HostAnswer } from '../contract/checks.ts';
 import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
 import type { Inputs, Step } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
+import { assessClusterPorts, CLUSTER_PORTS, listClusterPortProbes } from './cluster-ports.ts';
+import { hasClusterPorts } from './ports.ts';
 import { chooseRepair, listRepairTasks, withSafeRepair, type Repair } from './repairs.ts';
 import { findSite, listMembers, withAnySize, type Site } from './roles.ts';
 import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
@@ -15,6 +17,7 @@ type Derived =
   | 'roles'
   | 'hosts'
   | 'probes'
+  | 'outsideProbes'
   | 'checks'
   | 'assess'
   | 'operations'
@@ -89,6 +92,22 @@ function adoptionSteps(module: Module, ports: Adoption['ports'], isUndo: boolean
   };
 }
 
+/** Adds the check `cluster-ports` to a module that has ports which only its cluster may use. */
+function withClusterPorts(module: Module): Module {
+  const { roles = {} } = module;
+  if (!hasClusterPorts(roles)) return module;
+  return {
+    ...module,
+    checks: [...module.checks, CLUSTER_PORTS],
+    outsideProbes: (inventory) => listClusterPortProbes(roles, inventory),
+    assess(inventory, answers) {
+      const outsiders = listClusterPortProbes(roles, inventory).map(({ host }) => host);
+      const own = answers.filter(({ host }) => !outsiders.includes(host));
+      return [...module.assess(inventory, own), assessClusterPorts(roles, inventory, answers)];
+    },
+  };
+}
+
 /** Makes a module of its definition. By default it requires no other, has no credentials, and takes the lock of its name. */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
   const { hosts, inputs, status, read, repairs = [], adoption, leave, rejoin, catchUp, ...data } = definition;
@@ -141,10 +160,10 @@ export function defineModule<State, R extends string = never>(definition: Defini
       return chooseRepair(repairs, { site, state, results: runChecks(state) }, wanted);
     },
   };
-  if (adoption === undefined) return module;
+  if (adoption === undefined) return withClusterPorts(module);
   const { repair, ...rest } = adoption;
   return {
-    ...module,
+    ...withClusterPorts(module),
     adoption: { ...rest, ...(repair && { repair: { ...repair, operation: expand(repair.tasks) } }) },
     operations: {
       ...module.operations,

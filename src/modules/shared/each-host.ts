@@ -25,10 +25,15 @@ function nameHosts(names: readonly string[], total: number): string {
 function groupByText(hosts: readonly { name: string; findings: Finding[] }[]): Group[] {
   const groups = new Map<string, Group>();
   for (const { name, findings } of hosts) {
-    for (const { answer, text: own, missingFact } of findings) {
+    for (const { answer, text: own, missingFact, fix } of findings) {
       const text = missingFact === undefined ? own : `${missingFact} not reported`;
       const key = `${answer} ${text}`;
-      groups.set(key, { answer, text, names: [...(groups.get(key)?.names ?? []), name] });
+      groups.set(key, {
+        answer,
+        text,
+        ...(fix !== undefined && { fix }),
+        names: [...(groups.get(key)?.names ?? []), name],
+      });
     }
   }
   const rank = ({ answer }: Finding) => SEVERITY.indexOf(answer);
@@ -37,10 +42,10 @@ function groupByText(hosts: readonly { name: string; findings: Finding[] }[]): G
 
 /** The first groups, each with its hosts, and how many more there are. */
 function summarize(groups: readonly Group[], total: number): Findings {
-  const shown = groups.slice(0, SHOWN_FINDINGS).map(({ answer, text, names }) => {
+  const shown = groups.slice(0, SHOWN_FINDINGS).map(({ text, names, ...finding }) => {
     // Such as the reason why a host is unreachable.
     const isComplete = names.every((name) => text.includes(name));
-    return { answer, text: isComplete ? text : `${text} (${nameHosts(names, total)})` };
+    return { ...finding, text: isComplete ? text : `${text} (${nameHosts(names, total)})` };
   });
   const next = groups[SHOWN_FINDINGS];
   return [shown, next && { answer: next.answer, text: count(groups.length - SHOWN_FINDINGS, 'more problem') }];

@@ -1,6 +1,6 @@
 import { ConfigError } from '../../core/errors.ts';
 import { select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
-import type { Role, Roles } from '../contract/module.ts';
+import type { Port, Role, Roles } from '../contract/module.ts';
 
 /** The nodes of a cluster: with three, one can be lost and two still form a majority. */
 export const SERVER_COUNT = 3;
@@ -9,7 +9,7 @@ export const SERVER_COUNT = 3;
 export type Site<RoleName extends string> = Inventory & Record<RoleName, [Host, ...Host[]]>;
 
 /** The two HAProxy that several modules share, with the ports of one. */
-export function haproxyRole(...ports: string[]): Role {
+export function haproxyRole(...ports: Port[]): Role {
   return { hosts: { role: 'lb', subrole: 'internal-haproxy' }, count: 2, ports: { haproxy: ports } };
 }
 

@@ -57,7 +57,7 @@ describe('backups of a deployed PostgreSQL cluster', () => {
     await ask(real, 'truncate notes');
     await sh(real, primary, 'patronictl -c /etc/patroni/config.yml pause --wait');
     await succeed(real, `restore postgresql ${at}`);
-    expect(await attempt(real, 'status postgresql')).toMatch(/^ok: \d+ pass$/);
+    expect(await attempt(real, 'status postgresql')).toMatch(/^ok: \d+ pass, 1 warn$/);
     expect(await ask(real, 'table notes')).toContain('first');
   });
 });

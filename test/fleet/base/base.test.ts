@@ -7,6 +7,7 @@ import { openOwnWorker, type OwnWorker } from '../in-process.ts';
 import { describeFaults } from '../injected.ts';
 import { describeLong, isLong, itLong } from '../long.ts';
 import { runScript } from '../run-script.ts';
+import { describeClusterPorts } from './cluster-ports.ts';
 import { baseWith, inventoryModule, openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from './deployment.ts';
 import { describeDisks } from './disks.ts';
 import { BASE_FAULTS, BASE_FIXTURES, INVENTORY_FAULTS, INVENTORY_FIXTURES } from './faults.ts';
@@ -176,6 +177,7 @@ describe('deploy base on real hosts', () => {
     open: () => ({ fleet: real.fleet, ask: () => real.status('base') }),
   });
 
+  describeClusterPorts(() => real, ask);
   describeDisks(() => real, ask);
   describePackages(() => real, ask);
 

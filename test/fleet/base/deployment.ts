@@ -47,6 +47,8 @@ export interface BaseDeployment {
   credentialsDirectory: string;
   /** Deploys with these changes and approves if needed. Resolves to the state in which the run ended or paused. */
   deploy(changes?: Changes): Promise<RunState>;
+  /** Runs a verb of a module that stands in for base. */
+  run(verb: string, module: Module): Promise<RunState>;
   /** Resumes a paused run, with the settings of its plan. */
   resume(runId: string): Promise<RunState>;
   abandon(runId: string): Promise<RunState>;

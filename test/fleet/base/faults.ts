@@ -42,7 +42,7 @@ export const BASE_FAULTS: readonly InjectedFault[] = [
     title: 'a rule missing in the kernel',
     on,
     turns: { firewall: 'fail' },
-    make: 'iptables -D ufw-user-input -p tcp --dport 26379 -s 10.0.0.0/16 -j ACCEPT',
+    make: 'iptables -D ufw-user-input -p tcp --dport 6379 -s 10.0.0.0/16 -j ACCEPT',
     undo: 'ufw reload',
   },
   {

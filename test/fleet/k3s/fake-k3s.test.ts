@@ -14,7 +14,7 @@ import { planSteps } from '../../modules/operations.ts';
 import { CANARIES, kubectl, MASTERS, NODES, openK3s, UNITS, WORKERS } from './cluster.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 
-const HEALTHY = 'ok: 10 pass';
+const HEALTHY = 'ok: 10 pass, 1 warn';
 
 const WHAT = process.env.KEYBUZZ_REAL_ARTIFACTS === undefined ? 'fake-k3s' : 'K3s itself';
 

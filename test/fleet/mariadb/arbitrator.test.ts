@@ -11,7 +11,7 @@ describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openMariadb();
+    real = await openMariadb({ platform: 'mariadb: { otherNodes: [10.0.0.250] }' });
     expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
     await onHost(real, PROBE_HOST, START_GARBD);
     await until('an arbitrator with index 0', 120_000, async () => {

@@ -14,8 +14,8 @@ export const servers = Object.keys(SERVERS) as Server[];
 export const OWN_TABLES =
   "select count(*) from information_schema.tables where table_schema = 'erpnext' and table_name <> 'kept'";
 
-/** A run that ended well, with every check passing. */
-export const HEALTHY = 'ok: 17 pass';
+/** A run that ended well. Without base, the check `cluster-ports` warns. */
+export const HEALTHY = 'ok: 17 pass, 1 warn';
 
 /** Canaries: values that may only be in the service files that the module lists, which are none. */
 export const CANARIES = { APP_PASSWORD: 'canaryErpnextPassword0123456789abcdef' };
@@ -24,9 +24,12 @@ export const CANARIES = { APP_PASSWORD: 'canaryErpnextPassword0123456789abcdef' 
 export const SMALL_CACHE = 'mariadb: { gcache: 128M }';
 
 /** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openMariadb(options: RealOptions = {}): Promise<LiveDeployment> {
+export async function openMariadb(options: RealOptions = {}, moreHosts: string[] = []): Promise<LiveDeployment> {
   const lines = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
-  return openLiveDeployment([...servers, PROBE_HOST], { ...options, credentials: { 'mariadb.env': lines.join('') } });
+  return openLiveDeployment([...servers, PROBE_HOST, ...moreHosts], {
+    ...options,
+    credentials: { 'mariadb.env': lines.join('') },
+  });
 }
 
 /** Runs SQL over the network, as applications do. Throws the client's error. */
@@ -77,9 +80,10 @@ export async function readAnswers(real: LiveDeployment, run: RunState): Promise<
   return Object.fromEntries(results);
 }
 
-/** Resolves when every check passes. */
+/** Resolves when every check passes that can without base. */
 export async function untilHealthy(real: LiveDeployment): Promise<void> {
   await until('a healthy cluster', 600_000, async () => {
-    return (await real.ask(mariadb)).every(({ answer }) => answer === 'pass') || undefined;
+    const results = await real.ask(mariadb);
+    return results.every(({ check, answer }) => answer === 'pass' || check === 'cluster-ports') || undefined;
   });
 }

@@ -102,18 +102,20 @@ describeLong('incidents of MariaDB', () => {
     expect(await on(real.fleet, 'maria-02', `ls ${DATA}.damaged-*/erpnext`)).toContain('kept.ibd');
   });
 
-  it.each(['restart maria-03 mariadb', 'reboot maria-03'])(
-    '%s stops a node that waits for its cluster, and ignores SIGTERM',
-    async (text) => {
-      await on(real.fleet, 'maria-03', CUT_OFF_UNTIL_STOPPED);
-      expect(describeOutcome(await command(real, text))).toMatch(/^ok: \d+ pass$/);
-      await expectVerdict(real, 'healthy');
-    },
-  );
+  // Only a reboot ends with the module's checks, of which `cluster-ports` warns.
+  it.each([
+    ['restart maria-03 mariadb', /^ok: \d+ pass$/],
+    ['reboot maria-03', /^ok: \d+ pass, 1 warn$/],
+  ])('%s stops a node that waits for its cluster, and ignores SIGTERM', async (text, outcome) => {
+    await on(real.fleet, 'maria-03', CUT_OFF_UNTIL_STOPPED);
+    expect(describeOutcome(await command(real, text))).toMatch(outcome);
+    await expectVerdict(real, 'healthy');
+  });
 
   it('gets a quorum again when all nodes run without one', async () => {
     await withWitness(real, async () => {
       // The cluster waits for an arbitrator that had most of the votes.
+      await askRoot(real, 'maria-01', "insert into mysql.wsrep_allowlist values ('10.0.0.250')");
       await on(real.fleet, PROBE_HOST, `${START_GARBD} -o pc.weight=10`);
       const hasJoined = async () => (await readStatus(real, 'wsrep_cluster_size')).join() === '4,4,4' || undefined;
       await until('the arbitrator', 60_000, hasJoined, 500);

@@ -16,11 +16,13 @@ import {
   findChosen,
   HEALTHY,
   OWN_TABLES,
+  PROBE_HOST,
   servers,
   readStatus,
   untilHealthy,
 } from './cluster.ts';
 import { FAULTS, FIXTURES, LAGGING } from './faults.ts';
+import { installForeignNode, joinAsForeignNode } from './foreign-node.ts';
 import { ALL_DOWN, expectRefusal, repair } from './incidents.ts';
 import { expectFailedOver } from './moved.ts';
 
@@ -78,6 +80,11 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
       const read = 'set session wsrep_sync_wait = 1; select group_concat(host order by host) from kept';
       expect(await ask(real, host, read)).toBe(servers.join(','));
     }
+  });
+
+  it('refuses a MariaDB on another host that tries to join, although no firewall stops it', async () => {
+    await installForeignNode(real, PROBE_HOST);
+    expect(await joinAsForeignNode(real, PROBE_HOST)).toBe('refused');
   });
 
   it('changes and restarts nothing on a second deploy, and needs no approval', async () => {

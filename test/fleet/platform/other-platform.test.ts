@@ -65,13 +65,16 @@ describe('a platform with its own domain, network and cluster names', () => {
   }
 
   it('deploys Redis under its name, and passes its checks', async () => {
-    expect(await deploy('redis')).toEqual([]);
+    expect(await deploy('redis')).toEqual(['cluster-ports warn']);
     expect(await real.askSentinel('redis-01', 'sentinel masters')).toMatch(/^name\nshop-cache\nip\n172\.20\.0\./);
   });
 
   itLong('deploys PostgreSQL under its name, and passes its checks', async () => {
     // As with the default platform: RAFT is deprecated.
-    expect(await deploy('postgresql', { user: 'shop', database: 'shop' })).toEqual(['dcs-supported warn']);
+    expect(await deploy('postgresql', { user: 'shop', database: 'shop' })).toEqual([
+      'dcs-supported warn',
+      'cluster-ports warn',
+    ]);
     const psql = `PGPASSWORD=${postgresql.CANARIES.APP_PASSWORD} psql -XAtq -U shop -h 172.20.0.11`;
     expect((await real.fleet.exec('db-master-01', `${psql} -c 'show cluster_name'`)).stdout).toBe('shop-db\n');
   });

@@ -96,8 +96,8 @@ describe('a redis cluster that somebody else installed, its credentials imported
   it('has only true findings, and passes the write test', async () => {
     const answers = await runStatus(real, 'redis');
     const failing = answers.filter(({ answer }) => answer !== 'pass').map(({ check }) => check);
-    // True findings: it has no append-only file, and acknowledges writes that no replica has.
-    expect(failing.sort()).toEqual(['keeps-state', 'min-replicas']);
+    // True findings: it has no append-only file, and acknowledges writes that no replica has. It has no firewall.
+    expect(failing.sort()).toEqual(['cluster-ports', 'keeps-state', 'min-replicas']);
     const test = await real.when(await real.run('operator', 'validate redis'), isOver);
     const probes = (await real.events(test)).flatMap((event) =>
       event.type === 'host.finished' ? [event.outcome] : [],
@@ -120,7 +120,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     const moved = await move(real, verb, { afterwards }).finally(() => direct.destroy());
     const shown = () => findMessages(real.slack, moved.run.runId).map(readable).join('\n');
     await until('the result', 60_000, () => shown().includes('Health now') || undefined);
-    expect(shown()).toMatch(/Health now\S+15 of 17 checks passed/);
+    expect(shown()).toMatch(/Health now\S+16 of 18 checks passed/);
     // The two findings stay, and a failover needs neither check.
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks.outage).toMatch(/^(?:pass|warn)$/);

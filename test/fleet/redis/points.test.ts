@@ -28,7 +28,7 @@ describe('a worker that is killed at each numbered point of a failover, on real 
     for (const cluster of CLUSTERS) shards.push(await openShard(cluster));
     await Promise.all(
       shards.map(async ({ real }) => {
-        expect(describeOutcome(await deploy(real))).toBe('ok: 17 pass');
+        expect(describeOutcome(await deploy(real))).toBe('ok: 17 pass, 1 warn');
         await real.worker.end('SIGTERM');
       }),
     );

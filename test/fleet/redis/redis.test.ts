@@ -24,7 +24,7 @@ import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST } fr
 const servers = Object.keys(SERVERS);
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
-const HEALTHY = 'ok: 17 pass';
+const HEALTHY = 'ok: 17 pass, 1 warn';
 
 describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
   let real: LiveDeployment;

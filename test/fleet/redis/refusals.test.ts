@@ -164,7 +164,7 @@ describe('a failover is refused with the reason, and changes nothing', () => {
   async function whole(): Promise<void> {
     await until('a whole cluster', 600_000, async () => {
       const status = await command(real, 'status redis');
-      return describeOutcome(status) === 'ok: 17 pass' || undefined;
+      return describeOutcome(status) === 'ok: 17 pass, 1 warn' || undefined;
     });
   }
 

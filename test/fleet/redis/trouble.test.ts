@@ -96,7 +96,7 @@ describe('a deploy that hits faults on real hosts', () => {
     expect(await worker.end('SIGTERM')).toBe(0);
     await real.start('worker');
     run = await real.when(run, hasStopped);
-    expect(describeOutcome(run)).toBe('ok: 17 pass');
+    expect(describeOutcome(run)).toBe('ok: 17 pass, 1 warn');
     expect(await real.starts(['redis-01'])).toEqual(before);
     const starts = (await real.events(run)).flatMap((event) => (event.type === 'host.started' ? [event] : []));
     expect(starts.map(({ host }) => host).sort()).toEqual([...HOSTS, 'redis-02'].sort());

@@ -4,7 +4,8 @@ import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
 import { command, interrupt, runFailover } from '../operator.ts';
-import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera, readStarts } from './mariadb.ts';
+import { readPortsCommands } from '../ports-page.ts';
+import { askRoot, expectAdopted, expectRefused, IMPORTS, listFindings, startGalera, readStarts } from './mariadb.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 describe('MariaDB in the containers of the running fleet', () => {
@@ -28,8 +29,14 @@ describe('MariaDB in the containers of the running fleet', () => {
   });
 
   it('is adopted although its first node bootstraps, and then refuses deploy', async () => {
-    await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail']);
+    await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail', 'cluster-ports: warn']);
     await expectRefused(real, 'deploy mariadb', 'deploy mariadb: it was adopted');
+  });
+
+  // The failover and the drill below then rejoin a node through this rule, by IST and by SST.
+  it('no longer warns of its open ports once each node has the firewall rule of the docs', async () => {
+    await Promise.all(servers.map((host) => real.sh(host, readPortsCommands('NODES='))));
+    expect(await listFindings(real, 'mariadb')).toEqual(['restart-safe: fail']);
   });
 
   it('passes the write test of validate, which fails only because of that node', async () => {

@@ -57,7 +57,13 @@ async function expectMove(verb: 'failover' | 'drill', service?: string): Promise
 }
 
 describe('PostgreSQL in the containers of the running fleet', () => {
-  const FINDINGS = ['synchronous-replica: fail', 'dcs-supported: warn', 'password: fail', 'unit: fail'];
+  const FINDINGS = [
+    'synchronous-replica: fail',
+    'dcs-supported: warn',
+    'password: fail',
+    'unit: fail',
+    'cluster-ports: warn',
+  ];
 
   beforeAll(async () => {
     real = await openRunningPostgresql(CONTAINERS);
@@ -145,7 +151,11 @@ describeLong('PostgreSQL in the later native layout', () => {
 
   it('is adopted, and has an accurate status', async () => {
     expect(describeOutcome(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
-    expect(await settledFindings()).toEqual(['synchronous-replica: fail', 'dcs-supported: warn']);
+    expect(await settledFindings()).toEqual([
+      'synchronous-replica: fail',
+      'dcs-supported: warn',
+      'cluster-ports: warn',
+    ]);
   });
 
   it('passes the write test of validate', expectWriteTestToPass);

@@ -71,7 +71,7 @@ describe('ProxySQL, adopted without failover and played by our fake', () => {
       const made = listMade(await roll(real, 'restart proxysql'));
       expect(made).toEqual(proxies.map(() => 'service proxysql.service restart'));
       await real.expectNoHarm();
-      await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail']);
+      await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail', 'cluster-ports: warn']);
     },
   );
 });

@@ -18,6 +18,9 @@ const SETTINGS = [
   'default-type fail: New queues in the virtual host / are classic queues',
 ];
 
+const OPEN_PORTS =
+  'cluster-ports warn: install-01 is outside the cluster, but can connect to ports 4369 and 25672 on queue-01, queue-02 and queue-03';
+
 const listFindings = (run: RunState) =>
   newestOfRun(run).flatMap(({ check, answer, text }) => (answer === 'pass' ? [] : `${check} ${answer}: ${text}`));
 
@@ -67,7 +70,7 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   it('shows what is wrong, and is adopted without a restart', async () => {
     const restarted = await restartedBy(async () => {
       const entry = expect.stringMatching(/^entry fail: HAProxy on haproxy-01 routes to no node/);
-      expect(listFindings(await command(real, 'status rabbitmq'))).toEqual([...SETTINGS, entry]);
+      expect(listFindings(await command(real, 'status rabbitmq'))).toEqual([...SETTINGS, entry, OPEN_PORTS]);
       expect(describeOutcome(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
     });
     expect(restarted).toEqual([]);
@@ -85,7 +88,7 @@ describe('RabbitMQ in the containers of the running fleet', () => {
       event.type === 'host.finished' ? (event.checks ?? []) : [],
     );
     expect(probes.map(({ answer }) => answer)).toEqual(['pass', 'pass']);
-    expect(listFindings(run)).toEqual(SETTINGS);
+    expect(listFindings(run)).toEqual([...SETTINGS, OPEN_PORTS]);
   });
 
   it('survives a drill of the node that has all clients, and warns of its classic queue', async () => {

@@ -15,6 +15,7 @@ import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 const MEMBERS = Object.keys({ ...SERVERS, ...PROXIES });
 const SETTINGS = ['min-replicas', 'eviction', 'password', 'keeps-state'].map((check) => `${check}: fail`);
+const OPEN_PORTS = 'cluster-ports: warn';
 
 /** Gives the watcher the time to replace a file that a script has just opened. */
 const SLOW_READLINK = `install /dev/stdin /usr/local/bin/readlink <<'END'
@@ -88,7 +89,7 @@ describe('Redis in containers, as the running fleet has it', () => {
     );
     // Round robin routes to the primary every third time.
     const steady = (await findings()).filter((finding) => !finding.startsWith('haproxy-points-to-primary'));
-    expect(steady).toEqual([...SETTINGS, 'entry-follows: fail', 'update-primary: fail']);
+    expect(steady).toEqual([...SETTINGS, 'entry-follows: fail', 'update-primary: fail', OPEN_PORTS]);
     const texts = (await runStatus(real, 'redis')).map(({ text }) => text).join();
     expect(texts).toMatch(/Sentinel on redis-01 has no password.*resets its role.*could not save its state/);
   });
@@ -167,7 +168,7 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(await onEach(proxies, `stat -c %a ${ENTRY_FILE}*`)).toEqual(['640\n600', '640\n600']);
     const watcher = "docker inspect -f '{{.State.Status}} {{.HostConfig.RestartPolicy.Name}}' redis-sentinel-watcher";
     expect(await real.sh('haproxy-01', watcher)).toBe('exited no');
-    expect(await findings()).toEqual(SETTINGS);
+    expect(await findings()).toEqual([...SETTINGS, OPEN_PORTS]);
     expect((await command(real, 'deploy redis')).preview?.changes).toEqual([]);
   });
 
@@ -254,7 +255,7 @@ describe('Redis in containers, as the running fleet has it', () => {
     await until(
       'only the settings fail',
       120_000,
-      async () => String(await findings()) === String(SETTINGS) || undefined,
+      async () => String(await findings()) === String([...SETTINGS, OPEN_PORTS]) || undefined,
       2000,
     );
     for (const address of Object.values(SERVERS)) expect(await ask(address, 'get theirs')).toBe('remembered');
@@ -279,7 +280,7 @@ describe('Redis in containers, as the running fleet has it', () => {
   it('is listed by services, and has a log', () => real.expectListedWithLog('redis-01', 'redis'));
 
   it('has restarted no bystander and leaked no password', async () => {
-    expect(await findings()).toEqual(SETTINGS);
+    expect(await findings()).toEqual([...SETTINGS, OPEN_PORTS]);
     expect(await real.sh('redis-01', redisCli(PROXIES['haproxy-02'], "keys '*'"))).toBe('theirs');
     await real.expectNoHarm();
   });

@@ -37,7 +37,12 @@ function run(
     read_connection
     ${call}`;
   const path = `${directory}:${process.env.PATH ?? ''}`;
-  const inputs = { SSH_PORT: '22', PLATFORM_ADDRESSES: ['10.0.0.11', '10.0.0.120'], RULES: wanted };
+  const inputs = {
+    SSH_PORT: '22',
+    PLATFORM_ADDRESSES: ['10.0.0.11', '10.0.0.120'],
+    RULES: wanted,
+    CLUSTER_PORTS: ['7000/tcp'],
+  };
   return runShell(body, { needs: ['lib.sh', 'base/firewall.sh', 'base/host.sh'], inputs, path });
 }
 
@@ -110,5 +115,53 @@ describe('the firewall and our own connection', () => {
     );
     const byHand = `allow tcp 22 ${ANY} any ${ANY} OpenSSH - in`;
     expect((await run('require_firewall', [byHand], [SSH], vpn)).exitCode).toBe(0);
+  });
+});
+
+describe("the rules for a cluster's port", () => {
+  const RAFT = ['postgresql tcp 7000 10.0.0.120', 'postgresql tcp 7000 10.0.0.121'];
+  const ours = (from: string) => OURS.replace('5432', '7000').replace('10.0.0.0/16', from);
+  const NARROW = [ours('10.0.0.120'), ours('10.0.0.121')];
+
+  it("replace a rule for the whole network, which is only deleted once the nodes' rules exist", async () => {
+    const { changes } = await run('ensure_rules', [ours('10.0.0.0/16')], RAFT);
+    expect(changes).toEqual([
+      'rule postgresql:tcp/7000 allow from 10.0.0.120',
+      'rule postgresql:tcp/7000 allow from 10.0.0.121',
+      'rule tcp/7000 removed: from 10.0.0.0/16',
+    ]);
+  });
+
+  it('are outdated but not missing while that rule is in the kernel', async () => {
+    const kernel = 'has_rule() { [[ $3 == 10.0.0.0/16 ]]; }';
+    const { facts } = await run(
+      `${kernel}; fact missing "$(missing_rules)"; fact outdated "$(outdated_ports)"`,
+      [ours('10.0.0.0/16')],
+      RAFT,
+    );
+    expect(facts).toEqual({ missing: '', outdated: '7000' });
+  });
+
+  it('are missing for a new node, and outdated for the node that it replaces', async () => {
+    const kernel = 'has_rule() { [[ $3 != 10.0.0.121 ]]; }';
+    const rules = [ours('10.0.0.120'), ours('10.0.0.122')];
+    const { facts } = await run(
+      `${kernel}; fact missing "$(missing_rules)"; fact outdated "$(outdated_ports)"`,
+      rules,
+      RAFT,
+    );
+    expect(facts).toEqual({ missing: 'postgresql', outdated: '7000' });
+  });
+
+  it.each([
+    [[`allow any any ${ANY} any 10.0.0.0/16 in`], 'port=7000,from=10.0.0.0/16'],
+    [[`limit tcp 80,6000:8000 ${ANY} any ${ANY} in`], `port=7000,from=${ANY}`],
+    [[`allow any any ${ANY} any ${ANY} in_enp7s0`], `port=7000,from=${ANY}`],
+    [[`allow tcp 7000 ${ANY} any 10.0.0.11 in`], ''],
+    [[`allow any any ${ANY} any 172.17.0.0/16 in`], ''],
+    [[`deny tcp 7000 ${ANY} any ${ANY} in`, `allow any any ${ANY} any 10.0.0.0/16 in`], ''],
+  ])('are checked against the rules %j of somebody else', async (rules, widened) => {
+    const { facts } = await run('fact widened "$(widened_ports)"', [...NARROW, ...rules], RAFT);
+    expect(facts.widened).toBe(widened);
   });
 });

@@ -48,7 +48,11 @@ describe('the plan of base', () => {
         sysctl: { vm.swappiness: 1 }
         sshd: { MaxSessions: 8 }`;
     const other = { ...inventory, platform: parsePlatform(text, 'platform.yaml') };
-    const pods = { hosts: { name: 'redis-01' }, count: 1, ports: { pods: ['any from pods', 'any from services'] } };
+    const pods = {
+      hosts: { name: 'redis-01' },
+      count: 1,
+      ports: { pods: ['any from pods', 'any from services'] },
+    } as const;
     const steps = planSteps(createBase([{ locks: [], roles: { pods } }]), 'deploy', other);
     const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
     expect(work.find(({ host }) => host === 'redis-01')?.inputs).toMatchObject({

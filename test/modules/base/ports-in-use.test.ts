@@ -8,18 +8,28 @@ const INPUTS = {
   ORCHESTRATOR_ADDRESS: '10.0.0.250',
   PLATFORM_ADDRESSES: [],
   SSH_PORT: '22',
-  RULES: ['ssh tcp 22 10.0.0.0/16', 'etcd tcp 2379:2380 10.0.0.0/16', 'pods any any 10.42.0.0/16'],
+  CLUSTER_PORTS: ['7000/tcp'],
+  RULES: [
+    'ssh tcp 22 10.0.0.0/16',
+    'etcd tcp 2379:2380 10.0.0.0/16',
+    'raft tcp 7000 10.0.0.121',
+    'pods any any 10.42.0.0/16',
+  ],
 };
 
 /** A line of `ss -Hntup`. */
 const socket = (protocol: string, local: string, program = 'app', peer = '*:*') =>
   `${protocol} STATE 0 0 ${local} ${peer} ${program === '' ? '' : `users:(("${program}",pid=7,fd=3))`}`;
 
-function check(listeners: string[], { clients = [], rules = [], rules6 = [] }: Record<string, string[]> = {}) {
+function check(
+  listeners: string[],
+  { clients = [], rules = [], rules6 = [] }: Record<string, string[]> = {},
+  isOn = false,
+) {
   const tuples = (lines: string[]) => lines.map((rule) => `### tuple ### ${rule} in`).join('\n');
   const body = `
     ss() { if [[ $* == *-l ]]; then echo '${listeners.join('\n')}'; else echo '${clients.join('\n')}'; fi; }
-    firewall_is_on() { false; }; package_version() { echo 1; }; read_cgroup() { :; }; docker_runs() { false; }
+    firewall_is_on() { ${isOn}; }; package_version() { echo 1; }; read_cgroup() { :; }; docker_runs() { false; }
     scratch_directory; USER_RULES=$SCRATCH_DIRECTORY/user.rules SSH_CONNECTION=
     echo '${tuples(rules)}' >$USER_RULES; echo '${tuples(rules6)}' >$SCRATCH_DIRECTORY/user6.rules
     read_connection
@@ -75,5 +85,20 @@ describe('ports in use when the firewall is switched on', () => {
     const clients = peers.map((peer) => socket('tcp', '10.0.0.120:2379', 'etcd', `${peer}:40000`));
     const { facts } = await check([socket('tcp', '*:2379', 'etcd')], { clients });
     expect(facts.reason).toContain(': 2379/tcp (etcd, from 172.17.0.2), 2379/tcp (etcd, from 2001:db8::9).');
+  });
+});
+
+describe("a cluster's port", () => {
+  it.each(['203.0.113.1:7000', '[::]:7000'])('is never opened to everybody for a listener on %s', async (local) => {
+    expect((await check([socket('tcp', local)])).exitCode).toBe(0);
+  });
+
+  it('is not closed to a connected client, even if the firewall is already on', async () => {
+    const clients = [
+      ...['10.0.0.121', '10.0.0.152'].map((peer) => socket('tcp', '10.0.0.120:7000', 'raft', `${peer}:40000`)),
+      socket('tcp', '10.0.0.120:80', 'app', '192.0.2.9:40000'),
+    ];
+    const { facts } = await check([socket('tcp', '*:7000', 'raft'), socket('tcp', '*:80')], { clients }, true);
+    expect(facts.fix).toContain('`ufw allow from 10.0.0.152 to any port 7000 proto tcp`');
   });
 });

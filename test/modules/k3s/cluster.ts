@@ -1,7 +1,7 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
-import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
+import { faultyAnswers, silentAnswers, type Fault, keepOwnResults } from '../answers.ts';
 
 export const MASTERS = {
   'k8s-master-01': '10.0.0.100',
@@ -127,7 +127,7 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
 }
 
 export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
-  return k3s.assess(buildInventory(), answers);
+  return keepOwnResults(k3s.assess(buildInventory(), answers));
 }
 
 /** The checks that don't pass, as `check: answer`. */

@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
-import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
@@ -97,7 +97,7 @@ export function stopped(...positions: string[]): HostAnswer[] {
 }
 
 export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
-  return mariadb.assess(buildInventory(), answers);
+  return keepOwnResults(mariadb.assess(buildInventory(), answers));
 }
 
 /** The checks that don't pass, as `check: answer`. */

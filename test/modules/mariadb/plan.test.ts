@@ -4,6 +4,7 @@ import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { planSteps } from '../operations.ts';
+import { listOwnChecks } from '../answers.ts';
 import { buildInventory } from './cluster.ts';
 
 const plan = (verb: string, inventory = buildInventory()) => planSteps(mariadb, verb, inventory);
@@ -18,6 +19,7 @@ describe('the plan of mariadb', () => {
       'install',
       'may-bootstrap',
       'bootstrap',
+      'allowlist',
       'servers',
       'cluster',
       'checks',
@@ -27,7 +29,7 @@ describe('the plan of mariadb', () => {
     for (const id of ['install', 'bootstrap', 'servers']) {
       expect(findScript('deploy', id).work.map(({ host }) => host)).toEqual(HOSTS);
     }
-    expect(steps.at(-1)).toMatchObject({ must: mariadb.checks.map(({ id }) => id), deadlineSeconds: 60 });
+    expect(steps.at(-1)).toMatchObject({ must: listOwnChecks(mariadb), deadlineSeconds: 60 });
   });
 
   it("gives its scripts the platform's settings", () => {

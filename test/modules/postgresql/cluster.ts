@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
-import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
@@ -129,5 +129,5 @@ export function notPassing(answers: HostAnswer[]): string[] {
 }
 
 export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
-  return postgresql.assess(buildInventory(), answers);
+  return keepOwnResults(postgresql.assess(buildInventory(), answers));
 }

@@ -4,6 +4,7 @@ import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { planSteps } from '../operations.ts';
+import { listOwnChecks } from '../answers.ts';
 import { buildInventory } from './cluster.ts';
 
 const plan = (verb: string, inventory = buildInventory()): Step[] => planSteps(postgresql, verb, inventory);
@@ -17,7 +18,7 @@ describe('the plan of postgresql', () => {
     expect(servers?.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
     expect(cluster?.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
     expect(proxies).toMatchObject({ order: 'one-by-one' });
-    const must = postgresql.checks.map((check) => check.id);
+    const must = listOwnChecks(postgresql);
     expect(checks).toMatchObject({ kind: 'checks', must, deadlineSeconds: 60 });
   });
 

@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
-import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'queue-03': '10.0.0.128' };
@@ -88,5 +88,5 @@ export function notPassing(answers: HostAnswer[]): string[] {
 }
 
 export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
-  return rabbitmq.assess(buildInventory(), answers);
+  return keepOwnResults(rabbitmq.assess(buildInventory(), answers));
 }

@@ -6,6 +6,7 @@ import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { planSteps } from '../operations.ts';
+import { listOwnChecks } from '../answers.ts';
 import { buildInventory } from './cluster.ts';
 
 const plan = (verb: string, inventory = buildInventory()) => planSteps(rabbitmq, verb, inventory);
@@ -22,7 +23,7 @@ describe('the plan of rabbitmq', () => {
     expect(bootstrap?.work).toMatchObject([{ host: 'queue-01', inputs: { PART: 'bootstrap' } }]);
     expect(complete?.work).toMatchObject([{ host: 'queue-01', inputs: { PART: 'complete' } }]);
     expect(proxies).toMatchObject({ order: 'one-by-one' });
-    expect(checks).toMatchObject({ kind: 'checks', must: rabbitmq.checks.map(({ id }) => id), deadlineSeconds: 60 });
+    expect(checks).toMatchObject({ kind: 'checks', must: listOwnChecks(rabbitmq), deadlineSeconds: 60 });
   });
 
   it("gives the platform's settings to its scripts", () => {

@@ -1,7 +1,7 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
 const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -136,5 +136,5 @@ export function notPassing(answers: HostAnswer[]): string[] {
 }
 
 export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
-  return redis.assess(buildInventory(), answers);
+  return keepOwnResults(redis.assess(buildInventory(), answers));
 }

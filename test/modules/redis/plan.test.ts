@@ -3,6 +3,7 @@ import { ConfigError } from '../../../src/core/errors.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { planSteps } from '../operations.ts';
+import { listOwnChecks } from '../answers.ts';
 import { buildInventory } from './cluster.ts';
 
 const plan = (verb: string, inventory = buildInventory()) => planSteps(redis, verb, inventory);
@@ -13,7 +14,7 @@ describe('the plan of redis', () => {
     expect(servers).toMatchObject({ order: 'one-by-one', risk: 'disruptive', mode: 'change', gateSeconds: 60 });
     expect(servers.work.map((work) => work.host)).toEqual(['redis-01', 'redis-02', 'redis-03']);
     expect(proxies.order).toBe('one-by-one');
-    expect(checks).toMatchObject({ kind: 'checks', must: redis.checks.map((check) => check.id), deadlineSeconds: 60 });
+    expect(checks).toMatchObject({ kind: 'checks', must: listOwnChecks(redis), deadlineSeconds: 60 });
   });
 
   it('takes the seed from SUBROLE, not from the order of the file', () => {

@@ -3,7 +3,7 @@
 #
 # Purpose: make this host a synced node with our configuration.
 # Changes: our configuration, the data directory, the unit enabled; MariaDB started if it is stopped, and restarted if its
-#          configuration changed in more than its timeouts. An empty or outdated node receives a copy of the data (SST).
+#          configuration changed in a way that needs it. An empty or outdated node receives a copy of the data (SST).
 
 # For the first copy of a large database; must stay below the step's timeout.
 COPY_SECONDS=1500

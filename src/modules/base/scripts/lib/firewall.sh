@@ -35,7 +35,7 @@ RULES_AWK='
     if ($4 ~ /^route/ || $last !~ /^in/ || $8 != "any") next
     KEY[COUNT] = $5 " " $6 " " $9
     # A rule of ours that is no longer wanted will be deleted, so nothing may rely on it.
-    if (COMMENT[COUNT] ~ own && !(KEY[COUNT] in IS_WANTED)) { IS_STALE[COUNT] = 1; next }
+    if (COMMENT[COUNT] ~ own && !(KEY[COUNT] in IS_WANTED)) { IS_STALE[COUNT] = 1; STALE_FROM[COUNT] = $9; next }
     sub(/_.*/, "", $4)
     ACTION[COUNT] = $4; PROTOCOL[COUNT] = $5; PORTS[COUNT] = $6; TO[COUNT] = $7; FROM[COUNT] = $9
     INTERFACE[COUNT] = substr($last, 4)
@@ -103,6 +103,15 @@ RULES_AWK='
     return 0
   }
 
+  # Whether a wanted rule allows this traffic.
+  function is_wanted_for(protocol, port, source, w) {
+    for (w = 1; w <= WANTED; w++) {
+      if (WANTED_PROTOCOL[w] !~ "^(any|" protocol ")$" || !shared_ports(WANTED_PORTS[w], port)) continue
+      if (contains(WANTED_FROM[w], source)) return 1
+    }
+    return 0
+  }
+
   # Whether a rule only restricts addresses that are not ours, as seen from wanted rule w.
   function is_ban(r, w, i) {
     if (!restricts(r) || contains(FROM[r], WANTED_FROM[w])) return 0
@@ -158,12 +167,37 @@ blocked_ports() {
     print substr(list, 2)'
 }
 
+# is_cluster_port <protocol> <port>: succeeds when only the hosts of a cluster may connect to the port.
+is_cluster_port() { [[ " ${CLUSTER_PORTS[*]} " == *" $2/$1 "* ]]; }
+
+# outdated_ports: prints the ports of our rules that a deploy would delete, separated by commas.
+outdated_ports() {
+  query_rules '
+    for (r = 1; r <= COUNT; r++) if (IS_STALE[r]) { split(KEY[r], word, " "); list = list "," word[2] }
+    print substr(list, 2)'
+}
+
+# widened_ports: prints `port=<port>,from=<network>` for each of CLUSTER_PORTS that somebody else's rule opens to a network
+# with other hosts. A rule for a single address is a deliberate exception, such as for Prometheus.
+widened_ports() {
+  query_rules '
+    for (p = split(ports, PORT, " "); p > 0; p--) {
+      split(PORT[p], word, "/")
+      for (i = 1; i <= HOSTS; i++) {
+        if (is_wanted_for(word[2], word[1], HOST[i])) continue
+        r = first_match(word[2], word[1], HOST[i])
+        if (ACTION[r] !~ /^(allow|limit)$/ || size(FROM[r]) == 1) continue
+        list = " port=" word[1] ",from=" FROM[r] list
+        break
+      }
+    }
+    print substr(list, 2)' ports="${CLUSTER_PORTS[*]}"
+}
+
 # admits_us: succeeds when a connection like ours gets in after the deploy.
 admits_us() {
   query_rules '
-    for (w = 1; w <= WANTED; w++) {
-      if (WANTED_PROTOCOL[w] != "udp" && shared_ports(WANTED_PORTS[w], port) && contains(WANTED_FROM[w], peer)) exit 0
-    }
+    if (is_wanted_for("tcp", port, peer)) exit 0
     exit ACTION[first_match("tcp", port, peer)] != "allow"' port="$LOCAL_PORT" peer="$PEER"
 }
 
@@ -218,12 +252,19 @@ has_rule() {
   iptables "${words[@]}" -j ACCEPT 2>/dev/null
 }
 
-# missing_rules: prints the names of the rules that the kernel lacks, separated by commas.
+# missing_rules: prints the names of the rules that the kernel lacks, separated by commas. Until a deploy narrows a wider rule
+# of ours, that rule lets the traffic in, so nothing is missing.
 missing_rules() {
-  local protocol port from name missing=''
-  while read -r protocol port from _ name; do
+  local protocol port from name rules missing=''
+  rules=$(query_rules '
+    for (w = 1; w <= WANTED; w++) {
+      from = WANTED_FROM[w]; traffic = WANTED_PROTOCOL[w] " " WANTED_PORTS[w] " "
+      for (r in STALE_FROM) if (KEY[r] == traffic STALE_FROM[r] && contains(STALE_FROM[r], from)) from = STALE_FROM[r]
+      print traffic from, WANTED_NAME[w]
+    }') || rules='- - - unknown'
+  while read -r protocol port from name; do
     if ! has_rule "$protocol" "$port" "$from"; then missing+=",$name"; fi
-  done < <(wanted_rules)
+  done <<<"$rules"
   printf '%s' "${missing#,}"
 }
 
@@ -312,7 +353,7 @@ ensure_defaults() {
 }
 
 report_firewall() {
-  local blocked
+  local blocked outdated widened
   if [[ -z $(package_version ufw) ]]; then
     fact firewall absent
     return 0
@@ -321,5 +362,9 @@ report_firewall() {
   fact firewall.policy "$(input_policies)"
   fact firewall.missing "$(missing_rules)"
   blocked=$(blocked_ports)
+  outdated=$(outdated_ports)
+  widened=$(widened_ports)
   fact_if_set firewall.blocked "$blocked"
+  fact_if_set firewall.outdated "$outdated"
+  fact_if_set firewall.widened "$widened"
 }

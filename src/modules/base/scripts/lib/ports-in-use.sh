@@ -71,9 +71,7 @@ has_rule_for_client() {
     return
   fi
   query_rules '
-    for (w = 1; w <= WANTED; w++) {
-      if (WANTED_PROTOCOL[w] != "udp" && shared_ports(WANTED_PORTS[w], port) && contains(WANTED_FROM[w], peer)) exit 0
-    }
+    if (is_wanted_for("tcp", port, peer)) exit 0
     exit !first_match("tcp", port, peer)' port="$1" peer="$2"
 }
 
@@ -91,11 +89,20 @@ assess_listeners() {
   done <<<"$sockets"
 }
 
-# rules_to_add: prints `<port and who uses it>|<ufw command>` for each listener or connected client that would be cut off.
+# rules_to_add: prints `<port and who uses it>|<ufw command>` for each listener or connected client that would be cut off. A
+# firewall that is already on can only cut off the clients of a cluster's port, whose rules follow the inventory.
 rules_to_add() {
-  local found clients access protocol port address pid program client rule
+  local found clients access protocol port address pid program client rule is_on=false
+  if firewall_is_on; then is_on=true; fi
+  if [[ $is_on == true && ${#CLUSTER_PORTS[@]} == 0 ]]; then return 0; fi
   found=$(assess_listeners) && clients=$(list_sockets) || return 1
   while read -r access protocol port address pid program; do
+    if is_cluster_port "$protocol" "$port"; then
+      # Whatever address the service listens on, we never advise opening its port to everybody.
+      access=limited
+    elif [[ $is_on == true ]]; then
+      continue
+    fi
     if [[ $access == closed ]]; then
       case $address in
         any | any6) rule=$port/$protocol ;;
@@ -115,12 +122,10 @@ rules_to_add() {
 # join_column <lines> <number> <separator>: prints the distinct values of a column of rules_to_add on one line.
 join_column() { awk -F'|' -v at="$2" -v between="$3" '!seen[$at]++ { printf "%s%s", n++ ? between : "", $at }' <<<"$1"; }
 
-# require_ports_stay_open: refuses to switch on a firewall, or to extend it to Docker, if that would close a port in use.
+# require_ports_stay_open: refuses to switch on, narrow or extend the firewall to Docker if that would close a port in use.
 require_ports_stay_open() {
-  local missing='' published install=''
-  if ! firewall_is_on; then
-    missing=$(rules_to_add) || refuse "Can't list the ports that are in use." "Run apt-get install iproute2, then try again."
-  fi
+  local missing published install=''
+  missing=$(rules_to_add) || refuse "Can't list the ports that are in use." "Run apt-get install iproute2, then try again."
   published=$(published_rules_to_add) || refuse "Can't list the ports that Docker publishes." "Check Docker, then try again."
   missing+=${missing:+${published:+$'\n'}}$published
   if [[ -z $missing ]]; then return 0; fi

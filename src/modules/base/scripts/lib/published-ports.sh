@@ -9,7 +9,7 @@ PUBLISHED_RULES=/etc/ufw/keybuzz-published.rules
 PUBLISHED_UNIT=keybuzz-published-ports.service
 
 # list_published: prints `<protocol> <port> <container> <its pid> <its own port>` for each port that a running container
-# publishes on a public IPv4 address, or on all.
+# publishes on a public IPv4 address, or on all. One of CLUSTER_PORTS also counts on a private address.
 list_published() {
   local ids
   # Most hosts have none, and iptables tells that faster than Docker.
@@ -17,9 +17,11 @@ list_published() {
   ids=$(ask_docker ps --quiet) || return 1
   # shellcheck disable=SC2016,SC2086 # Go's variables, and a list of IDs
   ask_docker container inspect --format '{{range $own, $all := .NetworkSettings.Ports}}{{range $all}}
-    {{- println .HostIp .HostPort (slice $.Name 1) $.State.Pid $own}}{{end}}{{end}}' $ids | awk '
-    $1 ~ /^[0-9.]+$/ && $1 !~ /^(127|10|192\.168|172\.(1[6-9]|2[0-9]|3[01]))\./ && $2 $4 $5 ~ /^[0-9]+\/(tcp|udp)$/ {
-      split($5, own, "/"); print own[2], $2, $3, $4, own[1]
+    {{- println .HostIp .HostPort (slice $.Name 1) $.State.Pid $own}}{{end}}{{end}}' $ids | awk -v cluster=" ${CLUSTER_PORTS[*]} " '
+    $1 ~ /^[0-9.]+$/ && $1 !~ /^127\./ && $2 $4 $5 ~ /^[0-9]+\/(tcp|udp)$/ {
+      split($5, own, "/")
+      if ($1 ~ /^(10|192\.168|172\.(1[6-9]|2[0-9]|3[01]))\./ && !index(cluster, " " $2 "/" own[2] " ")) next
+      print own[2], $2, $3, $4, own[1]
     }'
 }
 
@@ -117,13 +119,15 @@ END
 }
 
 ensure_published_ports() {
-  local exposed filtered='' protocol port name before=$CHANGES action=''
+  local exposed filtered='' protocol port name others before=$CHANGES action=''
   exposed=$(list_exposed) || fail "Can't list the ports that Docker publishes." "Check Docker, then try again."
   # A container may only be stopped for now, so a port keeps its filter.
   if [[ -f $PUBLISHED_RULES ]]; then filtered=$(sed -nE 's/.* -p (tcp|udp) .* --ctorigdstport ([0-9]+) .*/\1 \2/p' "$PUBLISHED_RULES"); fi
   if [[ -z $exposed$filtered ]]; then return 0; fi
   while read -r protocol port name _; do
-    if [[ -n $port ]]; then change port "$port/$protocol" "of the container $name: no longer open to the internet"; fi
+    if [[ -z $port ]]; then continue; fi
+    if is_cluster_port "$protocol" "$port"; then others='other hosts'; else others='the internet'; fi
+    change port "$port/$protocol" "of the container $name: no longer open to $others"
   done <<<"$exposed"
   ensure_file "$PUBLISHED_RULES" 0640 root:root published_rules "$exposed"$'\n'"$filtered"
   ensure_file "/etc/systemd/system/$PUBLISHED_UNIT" 0644 root:root published_unit

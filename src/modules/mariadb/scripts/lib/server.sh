@@ -33,6 +33,7 @@ wsrep_on = ON
 wsrep_provider = /usr/lib/galera/libgalera_smm.so
 wsrep_cluster_name = $CLUSTER
 wsrep_cluster_address = gcomm://$(IFS=, && printf '%s' "${SERVER_ADDRESSES[*]}")
+wsrep_allowlist = $(IFS=, && printf '%s' "${ALLOWLIST[*]}")
 wsrep_node_name = $HOST
 wsrep_node_address = $ADDRESS
 wsrep_sst_method = mariabackup
@@ -41,14 +42,16 @@ wsrep_provider_options = "gcache.size=$GCACHE;gcache.recover=yes$(printf ';%s' "
 END
 }
 
-without_timeouts() {
+# keep_restart_settings: removes from a configuration what needs no restart. A running node accepts GALERA_TIMEOUTS, and it
+# only uses the two lists of addresses while it starts.
+keep_restart_settings() {
   local IFS='|'
-  sed -E "s/;(${GALERA_TIMEOUTS[*]%%=*})=[^;\"]*//g"
+  sed -E "/^wsrep_(allowlist|cluster_address) = /d; s/;(${GALERA_TIMEOUTS[*]%%=*})=[^;\"]*//g"
 }
 
-# config_needs_restart: MariaDB runs, and its configuration differs in more than GALERA_TIMEOUTS.
+# config_needs_restart: MariaDB runs, and its configuration differs in a setting that needs a restart.
 config_needs_restart() {
-  unit_is "$MARIADB_UNIT" active && [[ $(mariadb_config | without_timeouts) != "$(without_timeouts <"$MARIADB_FILE")" ]]
+  unit_is "$MARIADB_UNIT" active && [[ $(mariadb_config | keep_restart_settings) != "$(keep_restart_settings <"$MARIADB_FILE")" ]]
 }
 
 is_our_mariadb() { [[ $(read_file_state "$MARIADB_FILE" mariadb-server '^# Written by keybuzz') == ours ]]; }
