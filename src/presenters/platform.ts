@@ -91,7 +91,9 @@ function countHosts({ modules }: PlatformFacts, current: readonly LatestResults[
 
 /** Whether results show that SSH works. Modules are checked at different times, so others may not know it yet. */
 function hasReachedHost({ isUnenrolled, isAbsent, results }: LatestResults): boolean {
-  return isUnenrolled !== true && (isAbsent === true || results.some(({ answer }) => answer !== 'unknown'));
+  // A warning proves nothing: the check `cluster-ports` also warns when it got no answer.
+  const hasAnswer = results.some(({ answer }) => answer === 'pass' || answer === 'fail');
+  return isUnenrolled !== true && (isAbsent === true || hasAnswer);
 }
 
 /** The platform's state, from these facts alone. */

@@ -6,6 +6,7 @@ import type { Module, Role } from '../../modules/contract/module.ts';
 import type { Inputs, Plan, Stage, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
 import { findOrchestrator } from '../../modules/shared/roles.ts';
+import { withoutSource } from '../../modules/shared/ports.ts';
 import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
@@ -176,7 +177,7 @@ export function planUpdate(
 /** The ports by which the host's node is found; none if it has no node. An adopted ProxySQL may serve its clients on any. */
 function listNodePorts({ name, roles = {}, adoption }: Module, host: Host): string[] {
   return Object.entries(roles).flatMap(([role, { hosts, ports }]) => {
-    const own = ports?.[name];
+    const own = ports?.[name]?.map(withoutSource);
     if (own === undefined || !matches(host, hosts)) return [];
     const adopted = (adoption?.ports[role] ?? []).map((port) => port.replace('?', ''));
     return [...new Set([...own, ...adopted])];

@@ -46,6 +46,11 @@ function resolveSource(
   }
 }
 
+/** The port alone: `8472/udp` for `8472/udp from cluster`. */
+export function withoutSource(port: Port): string {
+  return port.replace(/ from .*/, '');
+}
+
 function parsePort(text: Port): Pick<OpenPort, 'protocol' | 'port'> & { source: PortSource } {
   const [opened, source] = text.split(' from ') as [string, PortSource];
   const [port = '', suffix] = opened.split('/');

@@ -73,7 +73,7 @@ describe('An alert in the ops channel', () => {
     expect(readable(await noteWith(opened, 'one-primary says fail'))).not.toContain('ckquorum');
 
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail', ckquorum: 'fail' });
-    await noteWith(opened, '2 of 17 checks failed');
+    await noteWith(opened, '2 of 18 checks failed');
     expect(bench.thread(opened)).toHaveLength(1);
 
     await bench.repeatedly(3, 'redis', { 'one-primary': 'pass', ckquorum: 'pass' });

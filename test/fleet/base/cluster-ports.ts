@@ -6,7 +6,7 @@ import type { Step } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
-import { readPortsCommands } from '../ports-page.ts';
+import { readPortsCommands } from './ports-page.ts';
 import { baseWith, TEST_PLATFORM, type BaseDeployment } from './deployment.ts';
 
 /** This host gets the firewall of each kind of node in turn. */

@@ -10,7 +10,7 @@ import { until } from '../host/process.ts';
 import { fleetSettings } from '../host/settings.ts';
 import { openInProcess, type InProcess } from '../in-process.ts';
 import { describeLong } from '../long.ts';
-import { readPortsCommands } from '../ports-page.ts';
+import { readPortsCommands } from './ports-page.ts';
 import { IMAGE, INSTALL_DOCKER } from '../running/running-fleet.ts';
 import { OWN_ADDRESS, TEST_PLATFORM } from './deployment.ts';
 

@@ -4,7 +4,7 @@ import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
 import { command, interrupt, runFailover } from '../operator.ts';
-import { readPortsCommands } from '../ports-page.ts';
+import { readPortsCommands } from '../base/ports-page.ts';
 import { askRoot, expectAdopted, expectRefused, IMPORTS, listFindings, startGalera, readStarts } from './mariadb.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 

@@ -5,6 +5,7 @@ import type { Module } from '../../../src/modules/contract/module.ts';
 import type { HostWork } from '../../../src/modules/contract/plan.ts';
 import { createLineReader } from '../../../src/ssh/protocol/lines.ts';
 import { planSteps } from '../../modules/operations.ts';
+import { keepOwnResults } from '../../modules/answers.ts';
 
 /** Plays a module's scripts on simulated hosts, as a worker would have them run. */
 export interface Player {
@@ -85,7 +86,9 @@ export function createPlayer(
         );
         return { host, outcome: 'ok', facts, checks: [], reason: '' };
       });
-      return module.assess(inventory, answers).flatMap(({ check, answer }) => (answer === 'pass' ? [] : [check]));
+      return keepOwnResults(module.assess(inventory, answers)).flatMap(({ check, answer }) =>
+        answer === 'pass' ? [] : [check],
+      );
     },
   };
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { projectFile } from '../../src/core/project-file.ts';
+import { projectFile } from '../../../src/core/project-file.ts';
 
 /** The block of shell in docs/ports.md that starts with these words, as the page prints it. Throws if there is none. */
 export function readPortsCommands(start: string): string {
