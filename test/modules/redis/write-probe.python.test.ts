@@ -10,11 +10,12 @@ import { runShell } from '../shell.ts';
 import { untilListening, usePorts } from './ports.ts';
 
 const MASTER = '127.0.0.2';
-const secrets = { REDIS_PASSWORD: 'redis-password-of-the-test', SENTINEL_PASSWORD: 'sentinel-password-of-the-test' };
+const secrets = { REDIS_PASSWORD: 'redis-password-of-the-test' };
 const REPLICA = '127.0.0.3';
+const STOPPED = '127.0.0.9';
 const KEY = 'keybuzz:probe:token:haproxy-01';
 
-describeWithPython('redis')('the driver of the write probe, with a real primary', () => {
+describeWithPython('redis')('the driver of the write probe, with a real primary and no Sentinel in reach', () => {
   let directory: string;
   let ports: { redis: number; sentinel: number };
   const running: ChildProcess[] = [];
@@ -24,9 +25,7 @@ describeWithPython('redis')('the driver of the write probe, with a real primary'
     ports = { redis: await freePort(), sentinel: await freePort() };
     const common = [`bind ${MASTER}`, `dir ${directory}`, 'protected-mode no'];
     start('redis', [...common, `port ${ports.redis}`, 'save ""', `requirepass ${secrets.REDIS_PASSWORD}`]);
-    const watched = `sentinel monitor the-master ${MASTER} ${ports.redis} 1`;
-    start('sentinel', [...common, `port ${ports.sentinel}`, `requirepass ${secrets.SENTINEL_PASSWORD}`, watched]);
-    await Promise.all(Object.values(ports).map((port) => untilListening(MASTER, port)));
+    await untilListening(MASTER, ports.redis);
   });
 
   afterAll(async () => {
@@ -40,8 +39,7 @@ describeWithPython('redis')('the driver of the write probe, with a real primary'
   function start(kind: string, lines: string[]): void {
     const file = join(directory, `${kind}.conf`);
     writeFileSync(file, `${lines.join('\n')}\n`);
-    const args = kind === 'sentinel' ? [file, '--sentinel'] : [file];
-    running.push(spawn(findRedisServer(), args, { stdio: 'ignore' }));
+    running.push(spawn(findRedisServer(), [file], { stdio: 'ignore' }));
   }
 
   const shell = (body: string) =>
@@ -51,8 +49,9 @@ describeWithPython('redis')('the driver of the write probe, with a real primary'
       secrets,
     });
 
-  function writeFields(server = MASTER): void {
-    const fields = { token: 'token', endpoints: { 'haproxy-01': MASTER }, servers: { server }, settings: {} };
+  function writeFields(addresses = [MASTER]): void {
+    const servers = Object.fromEntries(addresses.map((address, at) => [`redis-0${at + 1}`, address]));
+    const fields = { token: 'token', endpoints: { 'haproxy-01': MASTER }, servers, settings: {} };
     writeFileSync(join(directory, 'driver.json'), JSON.stringify(fields));
   }
 
@@ -68,11 +67,11 @@ describeWithPython('redis')('the driver of the write probe, with a real primary'
   }
 
   /** Reports on 30 safe writes in 3 s, of which the primary lacks `missing`. */
-  async function report(missing: readonly number[] = [], server = MASTER) {
+  async function report(missing: readonly number[] = [], servers = [MASTER]) {
     const numbers = Array.from({ length: 30 }, (_, number) => number);
     const log = numbers.map((number) => `${number} ${number / 10} ${number / 10} ok node-a 1\n`);
     writeFileSync(join(directory, 'log-haproxy-01'), log.join(''));
-    writeFields(server);
+    writeFields(servers);
     const writes = numbers.map((number) => `SETBIT ${KEY} ${number} ${missing.includes(number) ? 0 : 1}`);
     const ran = await shell(
       `ask_redis ${MASTER} ${writes.join(" ';' ")} >/dev/null
@@ -95,7 +94,7 @@ describeWithPython('redis')('the driver of the write probe, with a real primary'
        fact connections "$FOUND"`,
     );
     expect(ran.facts.writes).toMatch(/rejected_calls=\d\d/);
-    // The others are the two questions, and those of Sentinel, which has no password.
+    // The others are the two questions.
     expect(Number(ran.facts.connections)).toBeLessThan(10);
   });
 
@@ -119,8 +118,13 @@ describeWithPython('redis')('the driver of the write probe, with a real primary'
     expect(reported.facts).toMatchObject({ verdict: 'fail', lost: '1', 'lost-by-all': '1' });
   });
 
+  it('believes a primary only if it forms a majority with its replicas', async () => {
+    expect((await report([], [MASTER, REPLICA, STOPPED])).answers['lost-writes']).toBe('pass');
+    expect((await report([], [MASTER, '127.0.0.8', STOPPED])).answers['lost-writes']).toBe('unknown');
+  });
+
   it('reports lost writes as unknown without a primary', async () => {
-    const reported = await report([], '127.0.0.9');
+    const reported = await report([], [STOPPED]);
     expect(reported.answers['lost-writes']).toBe('unknown');
     expect(reported.facts.verdict).toBe('fail');
   });

@@ -3,7 +3,7 @@
 # needs: lib.sh redis.sh driver.py write-probe.sh
 #
 # Purpose: write to Redis through each HAProxy while a node leaves, and report the outage and lost writes.
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
+# Secrets: REDIS_PASSWORD
 # Changes: a transient unit and a directory in /run on this host, and keys keybuzz:probe:<token>:<endpoint>, which stop
 #          removes.
 

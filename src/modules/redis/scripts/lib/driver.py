@@ -7,9 +7,9 @@ from contextlib import contextmanager
 
 import redis
 
-from resp import REDIS_PORT, parse_info
+from resp import REDIS_PORT, ask_redis, first, parse_info
 from script import SECRETS
-from sentinels import find_majority, find_master_name, is_primary
+from sentinels import poll
 from writes import Ack, BaseDriver, RefusedError
 
 # Like an application without a timeout, a writer waits until its connection is closed.
@@ -47,6 +47,19 @@ def ask(connection, *words, seconds=2):
 
 def ask_info(connection, section, seconds):
     return parse_info([ask(connection, "INFO", section, seconds=seconds).decode().replace("\r", "")])
+
+
+def find_primary(members):
+    """The only primary among these nodes, if it forms a majority with its replicas. Raises ConnectionError otherwise.
+
+    We can't ask the Sentinels, since only the hosts of the cluster may connect to them.
+    """
+    roles = {member: poll(ask_redis, member, "ROLE") for member in members}
+    primaries = [member for member, role in roles.items() if first(role) == "master"]
+    replicas = [member for member, role in roles.items() if role[:2] == ["slave", first(primaries)]]
+    if len(primaries) != 1 or 2 * (1 + len(replicas)) <= len(members):
+        raise ConnectionError("no primary")
+    return primaries[0]
 
 
 class Writer:
@@ -107,11 +120,7 @@ class Driver(BaseDriver):
             yield Writer(connection, self.key(endpoint), node, int(info.get("connected_slaves", 0))).write
 
     def ask_primary(self, *words):
-        members = list(self.servers.values())
-        primary = find_majority(find_master_name(members), members)
-        if not primary or not is_primary(primary):
-            raise ConnectionError("no primary")
-        with open_connection(primary) as connection:
+        with open_connection(find_primary(list(self.servers.values()))) as connection:
             return ask(connection, *words)
 
     def kept(self, endpoint, numbers):
