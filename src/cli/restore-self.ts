@@ -88,8 +88,8 @@ async function unpack(restic: Restic, id: string, path: string, directory: strin
 }
 
 /**
- * Unpacks the newest backup up to `at`, and returns its notes and its folder. The timer also backs up a Redis that has
- * lost its data, and that is not what people want back.
+ * Unpacks the newest backup up to `at`, and returns its notes and its folder. The timer keeps taking backups after
+ * Redis has lost its data. In that case we refuse to choose, and ask for `--at`.
  */
 async function fetchNewest(restic: Restic, at: number, directory: string) {
   const all = await listSnapshots(restic);

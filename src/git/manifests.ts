@@ -13,7 +13,7 @@ export interface Contents {
   files: ReadonlyMap<string, string>;
   /** The images of all Deployments, StatefulSets and DaemonSets in these files. */
   lines: readonly ImageLine[];
-  /** The objects and users of each file that `lines` names. */
+  /** For each file in `lines`, its Kubernetes objects and the kustomizations or Applications that include it. */
   manifests: ReadonlyMap<string, Manifest>;
 }
 
@@ -62,7 +62,7 @@ function refusal(message: string, fix = 'Change the image in Git yourself.'): Gi
   return new GitError(message, { code: 'KEYBUZZ_GIT_IMAGE_UNKNOWN', fix });
 }
 
-/** Names files only, because their text may be anything. */
+/** The error only gives the names of files, because their content is untrusted. */
 function refuseMissing({ files }: Contents, app: string, repository: string): GitError {
   const places = [...files].flatMap(([file, text]) => (text.includes(repository) ? quote(file) : []));
   const missing = `No manifest in Git names the image of ${app}.`;
@@ -83,15 +83,16 @@ function findSharing(contents: Contents, line: ImageLine, release: Wanted, named
   const { namespace, name } = splitName(release.app);
   const { chain = [], fork = [] } = contents.manifests.get(line.file) ?? {};
   if (fork.length > 0) return `it is used by ${listNames(fork.map(quote))}`;
-  const isPlaced = line.namespace !== '' || chain.some((user) => user.namespace !== '');
-  for (const user of chain) {
-    const usedBy = `it is used by ${quote(user.name)}`;
-    const target = isPlaced ? user.namespace : user.defaultNamespace;
-    if (user.doubt !== '') return `${usedBy}, and ${quote(user.doubt)}`;
+  const isPlaced = line.namespace !== '' || chain.some((includer) => includer.namespace !== '');
+  for (const includer of chain) {
+    const usedBy = `it is used by ${quote(includer.name)}`;
+    const target = isPlaced ? includer.namespace : includer.defaultNamespace;
+    if (includer.doubt !== '') return `${usedBy}, and ${quote(includer.doubt)}`;
     if (target !== '' && target !== namespace) return `${usedBy}, for the namespace ${quote(target)}`;
-    if (user.isController && release.applier === '') return `${usedBy}, which does not manage ${release.app}`;
+    if (includer.isController && release.applier === '') return `${usedBy}, which does not manage ${release.app}`;
   }
-  // Only the cluster shows a user that is defined outside of the repository.
+  // An Application that is defined outside this repository may deploy the file too. We can only notice that from the
+  // apps that run in the cluster.
   const namesake = release.namesakes.find((other) => !named.some((one) => one.namespace === other));
   const overlay = chain.find(({ isPatching }) => isPatching);
   if (namesake === undefined || (line.namespace !== '' && overlay === undefined)) return undefined;
@@ -112,7 +113,7 @@ export function findImageLine(contents: Contents, release: Wanted): ImageLine {
   if (line === undefined) throw refuseMissing(contents, app, repository);
   if (lines.length > 1)
     throw refusal(`Several lines in Git name the image of ${app}: ${listNames(lines.map(locate))}.`);
-  // The approval, or the lack of one, is for one app.
+  // The policy decides for each app whether a release needs approval, so the commit must not change another app.
   const sharing = findSharing(contents, line, release, named);
   if (sharing !== undefined) {
     throw refusal(
@@ -139,7 +140,7 @@ export function replaceImage({ files }: Contents, { file, offset = 0, image }: I
   return text.slice(0, offset) + to + text.slice(offset + image.length);
 }
 
-/** kubectl unpacks whatever has `items`, which would hide Secrets and repeated objects from `toList`. */
+/** kubectl treats any object with `items` as a list. `toList` would miss a Secret or a duplicate inside such a list. */
 const KubernetesObject = z.looseObject({
   kind: z.string(),
   metadata: z.looseObject({ name: z.string(), namespace: z.string().default('') }),

@@ -113,8 +113,9 @@ async function readFiles(directory: string, commit: string, source: Tree['source
   for (const [, mode, id = '', , file = ''] of listing.matchAll(TREE_ENTRY)) {
     // No tool can check out a path that is much longer.
     if (file.length > 1024) continue;
-    const isUser = mode === LINK_MODE || isKustomization(file) || isChart(file) || controllers.has(`${commit}:${file}`);
-    if (isUser || (isYaml(file) && isWithin(path, file))) entries.push({ mode, id, file });
+    const isIncluder =
+      mode === LINK_MODE || isKustomization(file) || isChart(file) || controllers.has(`${commit}:${file}`);
+    if (isIncluder || (isYaml(file) && isWithin(path, file))) entries.push({ mode, id, file });
     if (entries.length > FILES_MAX) throw tooLarge(`it has more than ${FILES_MAX} manifests, overlays and links`);
   }
   const input = entries.map(({ id }) => `${id}\n`).join('');
@@ -135,7 +136,8 @@ async function readFiles(directory: string, commit: string, source: Tree['source
 async function readSnapshot(directory: string, commit: string, source: Tree['source']): Promise<Snapshot> {
   const contents = await readManifests(await readFiles(directory, commit, source));
   const ids = await runGit(directory, ['rev-list', `--max-count=${DEPTH}`, `--grep=^${RUN_TRAILER}`, commit, '--']);
-  // Anyone can forge our trailer, and a revert doesn't take a huge message out of the history.
+  // Huge commit messages are skipped. Whoever can push can add our trailer to such a message, and a revert would not
+  // remove the message from the history.
   const sizes = await runGit(directory, ['cat-file', '--batch-check=%(objectsize) %(objectname)'], { input: ids });
   const small = sizes.split('\n').filter((line) => Number.parseInt(line, 10) <= COMMIT_BYTES_MAX);
   const log = ['log', '-z', '--format=%B', '--encoding=none', '--no-walk=unsorted', '--stdin'];

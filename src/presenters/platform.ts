@@ -91,7 +91,7 @@ function countHosts({ modules }: PlatformFacts, current: readonly LatestResults[
 
 /** Whether results show that SSH works. Modules are checked at different times, so others may not know it yet. */
 function hasReachedHost({ isUnenrolled, isAbsent, results }: LatestResults): boolean {
-  // A warning proves nothing: the check `cluster-ports` also warns when it got no answer.
+  // A warning doesn't prove that a host responded, because `cluster-ports` also warns when it gets no answer.
   const hasAnswer = results.some(({ answer }) => answer === 'pass' || answer === 'fail');
   return isUnenrolled !== true && (isAbsent === true || hasAnswer);
 }

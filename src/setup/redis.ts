@@ -23,7 +23,7 @@ appendfsync always
 maxmemory-policy noeviction
 `;
 
-/** The line for the user in this file's REDIS_URL. */
+/** Returns Redis's ACL line for a user, with the password from REDIS_URL in the given settings file. */
 function formatRedisUser(file: string, user: string, rules: readonly string[]): string {
   const { password } = parseRedisUrl(readSettingsFile(file).REDIS_URL ?? '');
   if (password !== undefined) return `user ${user} on #${sha256(password.reveal())} ${rules.join(' ')}\n`;

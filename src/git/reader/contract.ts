@@ -26,18 +26,18 @@ export interface ImageLine extends ManifestImage {
 }
 
 /** Something in the repository that uses a file, such as a kustomization or an Argo CD Application. */
-export interface User {
-  /** What messages call the user. */
+export interface Includer {
+  /** What messages call the includer. */
   name: string;
-  /** The namespace into which the user moves what it deploys, or else empty. */
+  /** The namespace into which the includer moves what it deploys, or else empty. */
   namespace: string;
   /** The namespace for objects that name none, or else empty. */
   defaultNamespace: string;
   /** True for Argo CD and Flux, which apply the file themselves. */
   isController: boolean;
-  /** True if the user changes more than namespaces and images. */
+  /** True if the includer changes more than namespaces and images. */
   isPatching: boolean;
-  /** Why the user may deploy the file as another app, as a clause such as "it has namePrefix". Else empty. */
+  /** Why the includer may deploy the file as another app, as a clause such as "it has namePrefix". Else empty. */
   doubt: string;
 }
 
@@ -45,9 +45,9 @@ export interface User {
 export interface Manifest {
   /** The file's objects as a JSON array, or undefined if one of its documents is invalid. */
   objects: string | undefined;
-  /** The users through which the file is deployed, the nearest first. */
-  chain: User[];
-  /** The names of the users at the first place where the chain forks. Empty if it doesn't fork. */
+  /** The includers through which the file is deployed, the nearest first. */
+  chain: Includer[];
+  /** The names of the includers at the first place where the chain forks. Empty if it doesn't fork. */
   fork: string[];
 }
 

@@ -5,7 +5,7 @@ import { Image, splitImage } from '../../modules/contract/apps.ts';
 import { isKustomization, isWithin, isYaml, resolve } from './contract.ts';
 import type { ImageLine, Manifest, Manifests, Tree } from './contract.ts';
 import { readDocuments, type Parsed } from './documents.ts';
-import { listUses, type Use } from './users.ts';
+import { listUses, type Use } from './includers.ts';
 
 /** Kubernetes allows no longer name. */
 const Name = z.string().max(253);
@@ -59,9 +59,9 @@ function groupBy(uses: Use[], listKeys: (use: Use) => string[]): (key: string) =
   return (key) => groups.get(key) ?? [];
 }
 
-/** Returns a function that follows a file to its user, then to that user's user, and so on, until the way forks. */
+/** Returns a function that follows a file to its includer, then to that includer's includer, and so on, until the way forks. */
 function createTracer(uses: Use[]): (file: string) => { chain: Use[]; fork: Use[] } {
-  const listUsersOf = groupBy(uses, ({ targets }) => targets);
+  const listIncludersOf = groupBy(uses, ({ targets }) => targets);
   const listDefinedIn = groupBy(uses, ({ file }) => [file]);
   return (file) => {
     const chain = new Set<Use>();
@@ -70,17 +70,18 @@ function createTracer(uses: Use[]): (file: string) => { chain: Use[]; fork: Use[
     // Flux usually applies its own definition, so the way may be a circle.
     const visited = new Set([file]);
     for (const used of visited) {
-      const users = listUsersOf(used);
-      const [use] = users;
-      if (users.length > 1) fork = users;
-      if (use === undefined || users.length > 1) break;
+      const includers = listIncludersOf(used);
+      const [use] = includers;
+      if (includers.length > 1) fork = includers;
+      if (use === undefined || includers.length > 1) break;
       visited.add(use.file);
-      let doubt = use.resources.includes(used) ? use.user.doubt : `it uses ${used} as a patch or as data`;
-      // A user beyond a controller deploys the controller's definition, so its namespace and images aren't the app's.
-      if (isApplied && use.user.isPatching) doubt ||= 'it may change what Argo CD or Flux deploys';
-      if (!isApplied) chain.add({ ...use, user: { ...use.user, doubt } });
-      else if (doubt !== '') chain.add({ ...use, images: [], user: { ...use.user, namespace: '', doubt } });
-      isApplied ||= use.user.isController;
+      let doubt = use.resources.includes(used) ? use.includer.doubt : `it uses ${used} as a patch or as data`;
+      // A kustomization that includes an Application deploys only the Application object. The namespace and images of
+      // that kustomization don't apply to the app.
+      if (isApplied && use.includer.isPatching) doubt ||= 'it may change what Argo CD or Flux deploys';
+      if (!isApplied) chain.add({ ...use, includer: { ...use.includer, doubt } });
+      else if (doubt !== '') chain.add({ ...use, images: [], includer: { ...use.includer, namespace: '', doubt } });
+      isApplied ||= use.includer.isController;
     }
     for (const use of chain) {
       const components = use.components.filter((component) => !visited.has(component));
@@ -110,19 +111,19 @@ export function readTree(tree: Tree, onParse: (file: string) => void): Manifests
     if (lines.length === 0) continue;
     const { chain, fork } = trace(file);
     const beside = chain.find((use) => isKustomization(use.file) && dirname(use.file) === dirname(file));
-    const moved = Name.safeParse(beside?.user.namespace).data ?? '';
+    const moved = Name.safeParse(beside?.includer.namespace).data ?? '';
     for (const line of lines) {
       const { repository } = splitImage(line.image);
       // Beyond a fork, any overlay may replace the image.
       const override = (fork.length > 0 ? uses : chain).find(({ images }) => images.includes(repository));
       const namespace = moved || line.namespace;
-      manifests.lines.push({ ...line, namespace, overriddenIn: override?.user.name ?? '' });
+      manifests.lines.push({ ...line, namespace, overriddenIn: override?.includer.name ?? '' });
     }
     const values = documents.map(({ value }) => value);
     const manifest: Manifest = {
       objects: values.includes(undefined) ? undefined : JSON.stringify(values),
-      chain: chain.map(({ user }) => user),
-      fork: fork.map(({ user }) => user.name),
+      chain: chain.map(({ includer }) => includer),
+      fork: fork.map(({ includer }) => includer.name),
     };
     manifests.files.push([file, manifest]);
   }

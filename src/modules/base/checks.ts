@@ -35,7 +35,7 @@ function describeWidened(widened: readonly { port: string; from: string }[]): Fi
   });
 }
 
-/** Our own rules that admit more than the inventory needs. Nothing is cut off meanwhile, so they only warn. */
+/** Our own rules that admit more than the inventory needs. They block no needed traffic, so the check only warns. */
 function describeOutdated(ports: readonly string[]): Findings {
   if (ports.length === 0) return [];
   const found = warn(`Outdated rules admit too many hosts to ${describePorts(ports)}`);

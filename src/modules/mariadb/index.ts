@@ -89,7 +89,7 @@ export const mariadb = defineCluster({
       on: servers,
       timeoutSeconds: 300,
     },
-    // Before any node joins, as that may be a new one. A node that bootstraps the cluster makes the list by itself.
+    // The allowlist is updated before any node joins, because a new node is not on the list yet. A node that bootstraps the cluster makes the list by itself.
     {
       id: 'allowlist',
       title: "Admit only the cluster's nodes",

@@ -34,6 +34,6 @@ deploy_jobs() {
   for index in "${!SOURCES[@]}"; do ensure_unit "backup@${SOURCES[index]}.timer" timer_unit "${CALENDARS[index]} $TIME_ZONE"; done
   # A day after the weekly backups, so that it replays a day's WAL.
   ensure_unit restore-test@.timer timer_unit "Sun 03:00 $TIME_ZONE"
-  # systemd keeps the old settings of a service that a timer refers to.
+  # Without a reload, a timer would keep starting its service with the old settings.
   if applying; then systemctl daemon-reload; fi
 }

@@ -24,7 +24,8 @@ report_stopped() {
 }
 
 # A job is root, and starts a unit without privileges for each program that unpacks or runs what a source has sent (sandbox.py).
-# It needs CAP_SYS_ADMIN to mount the volume with nosymfollow, and with CAP_SYS_PTRACE to enter the network of a scratch copy.
+# The job needs CAP_SYS_ADMIN to mount the volume with nosymfollow. To enter the network of a scratch copy, it also needs
+# CAP_SYS_PTRACE.
 # An off-site store behind sftp or rclone needs root's own settings, in which rclone renews its tokens.
 JOB_LIMITS=(
   "ReadWritePaths=$VOLUME -/root/.config/rclone" ProtectHome=read-only

@@ -252,8 +252,8 @@ has_rule() {
   iptables "${words[@]}" -j ACCEPT 2>/dev/null
 }
 
-# missing_rules: prints the names of the rules that the kernel lacks, separated by commas. Until a deploy narrows a wider rule
-# of ours, that rule lets the traffic in, so nothing is missing.
+# missing_rules: prints the names of the rules that the kernel lacks, separated by commas. A rule doesn't count as missing
+# if an older rule of ours, such as one for the whole network, already allows its traffic.
 missing_rules() {
   local protocol port from name rules missing=''
   rules=$(query_rules '

@@ -9,7 +9,7 @@ PUBLISHED_RULES=/etc/ufw/keybuzz-published.rules
 PUBLISHED_UNIT=keybuzz-published-ports.service
 
 # list_published: prints `<protocol> <port> <container> <its pid> <its own port>` for each port that a running container
-# publishes on a public IPv4 address, or on all. One of CLUSTER_PORTS also counts on a private address.
+# publishes on a public IPv4 address, or on all. A port of CLUSTER_PORTS is included even if it is only published on a private address.
 list_published() {
   local ids
   # Most hosts have none, and iptables tells that faster than Docker.

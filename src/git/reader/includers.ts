@@ -8,16 +8,16 @@ import {
   isYaml,
   resolve,
   type Tree,
-  type User,
+  type Includer,
 } from './contract.ts';
 import type { Parsed } from './documents.ts';
 
 // Finds everything in a repository that uses another of its files. docs/apps.md lists what it can't see.
 
-/** A user with what it uses. */
+/** An includer with what it uses. */
 export interface Use {
-  user: User;
-  /** The file that defines the user. */
+  includer: Includer;
+  /** The file that defines the includer. */
   file: string;
   /** The files that it uses. A folder with a kustomization is represented by the kustomization's file. */
   targets: string[];
@@ -150,9 +150,16 @@ function follow({ expand, source }: Context, folder: string, reference: string):
   );
 }
 
-function createUse(file: string, targets: string[], user: Partial<User>): Use {
+function createUse(file: string, targets: string[], includer: Partial<Includer>): Use {
   const defaults = { name: file, namespace: '', defaultNamespace: '', isController: false, isPatching: false };
-  return { user: { ...defaults, doubt: '', ...user }, file, targets, resources: targets, components: [], images: [] };
+  return {
+    includer: { ...defaults, doubt: '', ...includer },
+    file,
+    targets,
+    resources: targets,
+    components: [],
+    images: [],
+  };
 }
 
 /** Only a patch with a target can rename or move an object. We don't read patch files, so each of them may do so. */
@@ -161,7 +168,7 @@ function mayRename({ target, patch, options }: Settings): boolean {
   return target !== undefined && (!isHarmless || options !== undefined);
 }
 
-/** The use that these Kustomize settings make of other files. Their paths start at `folder`. */
+/** Returns the files that these Kustomize settings refer to. Their paths start at `folder`. */
 function readSettings(context: Context, file: string, folder: string, settings: Settings): Use {
   const keys = Object.keys(settings);
   const unknown = keys.filter((key) => !KNOWN.includes(key));
@@ -197,18 +204,18 @@ function readKustomization(context: Context, file: string, documents: Parsed[]):
   return createUse(file, targets, { doubt: "KeyBuzz can't parse it" });
 }
 
-/** The use of a controller that applies `path`, with Kustomize settings of its own. */
+/** Returns the files that an Application or Flux Kustomization deploys from `path`, and how it changes them. */
 function readController(
   context: Context,
   file: string,
   { path, isRecursive, settings }: { path: string; isRecursive: boolean; settings: Settings },
-  user: Partial<User>,
+  includer: Partial<Includer>,
 ): Use {
   const own = readSettings(context, file, resolve(path), settings);
   const applied = context.expand(resolve(path), isRecursive);
   return {
     ...own,
-    user: { ...own.user, isController: true, ...user },
+    includer: { ...own.includer, isController: true, ...includer },
     targets: [...applied, ...own.targets],
     resources: [...applied, ...own.resources],
   };
@@ -220,13 +227,13 @@ function pickSettings(settings: Settings): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([key]) => keys.includes(key)));
 }
 
-function readArgo(context: Context, file: string, spec: unknown, user: Partial<User>): Use[] {
+function readArgo(context: Context, file: string, spec: unknown, includer: Partial<Includer>): Use[] {
   const { data } = ArgoSpec.safeParse(spec);
   if (data === undefined) return [];
   return [data.source ?? [], data.sources].flat().flatMap(({ repoURL, targetRevision, path, directory, kustomize }) => {
     if (path === undefined || !mayFollowUs(context, repoURL, targetRevision)) return [];
     const applied = { path, isRecursive: directory.recurse, settings: pickSettings(kustomize) };
-    return readController(context, file, applied, { ...user, defaultNamespace: data.destination.namespace });
+    return readController(context, file, applied, { ...includer, defaultNamespace: data.destination.namespace });
   });
 }
 
@@ -246,11 +253,14 @@ function readControllers(context: Context, parsed: [string, Parsed[]][]): Use[] 
     return follows.length > 0 && !follows.includes(true);
   };
   return definitions.flatMap(({ file, kind, name, spec }) => {
-    const user = { name: `the ${kind} ${name} in ${file}` };
-    if (kind === 'Application') return readArgo(context, file, spec, user);
+    const includer = { name: `the ${kind} ${name} in ${file}` };
+    if (kind === 'Application') return readArgo(context, file, spec, includer);
     if (kind === 'ApplicationSet') {
       const template = Settings.safeParse(spec.template).data?.spec;
-      return readArgo(context, file, template, { ...user, doubt: 'it may create several Applications for one path' });
+      return readArgo(context, file, template, {
+        ...includer,
+        doubt: 'it may create several Applications for one path',
+      });
     }
     if (kind !== 'Kustomization') return [];
     const { path, targetNamespace, sourceRef, ...rest } = FluxSpec.parse(spec);
@@ -258,11 +268,14 @@ function readControllers(context: Context, parsed: [string, Parsed[]][]): Use[] 
     if (path === '' && sourceRef.name === '') return [];
     if (['OCIRepository', 'Bucket'].includes(sourceRef.kind) || isForeign(sourceRef.name)) return [];
     const settings = pickSettings({ ...rest, namespace: targetNamespace });
-    return readController(context, file, { path, isRecursive: true, settings }, user);
+    return readController(context, file, { path, isRecursive: true, settings }, includer);
   });
 }
 
-/** A template of a definition is invalid YAML, and its values have no `kind`. Both may use each path that they name. */
+/**
+ * We can't parse a Helm template of an Application, and a Helm values file has no `kind`. So we assume that these files
+ * deploy every path that they mention.
+ */
 function readTemplates({ files, expand }: Context, file: string, documents: Parsed[]): Use {
   const starts = [0, ...documents.slice(1).map(({ document }) => document.range?.[0])];
   const paths = documents.flatMap(({ value }, index) => {
@@ -274,7 +287,7 @@ function readTemplates({ files, expand }: Context, file: string, documents: Pars
   return createUse(file, targets, { doubt: 'it may be a template, or the values for a template' });
 }
 
-/** Lists all users in a repository. `parse` returns the documents of a file. */
+/** Lists all includers in a repository. `parse` returns the documents of a file. */
 export function listUses(tree: Tree, parse: (file: string) => Parsed[]): Use[] {
   const files = new Map(tree.files);
   const links = tree.links.map(([link, target]) => ({ link, target: resolve(dirname(link), target) }));
