@@ -81,6 +81,8 @@ async function write(writes: Write[], turn: number, open: () => Promise<Connecti
   let connection: Connection | undefined;
   try {
     connection = await open();
+    // A connection that opens after the end must not write. Redis would create the key again after we removed it.
+    if (stopping.signal.aborted) return undefined;
     await connection.write(value);
     writes.push({ value, result: 'acknowledged', at: now(), sentTo });
     return undefined;
