@@ -121,8 +121,7 @@ function statusPorts(call: Call): ScriptResult {
     listInput(call, 'TARGETS').map((target) => {
       const [address = '', ports = ''] = target.split('=');
       const host = hosts.find((one) => one.address === address);
-      if (host === undefined) return [`open.${address}`, 'silent'];
-      const open = host.deployed.has(DEPLOY) ? [] : listOpenPorts(host);
+      const open = host === undefined || host.deployed.has(DEPLOY) ? [] : listOpenPorts(host);
       return [`open.${address}`, open.filter((port) => ports.split(',').includes(String(port))).join()];
     }),
   );

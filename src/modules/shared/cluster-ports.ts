@@ -1,6 +1,5 @@
-import * as z from 'zod';
-import { listNames } from '../../core/text.ts';
-import { getSshPort, select, type Host, type Inventory } from '../../inventory/index.ts';
+import { listNames, withoutFullStop } from '../../core/text.ts';
+import { select, type Host, type Inventory } from '../../inventory/index.ts';
 import type { CheckResult, CheckSpec, HostAnswer } from '../contract/checks.ts';
 import type { Probe, Roles } from '../contract/module.ts';
 import { readReport, text } from './facts.ts';
@@ -19,8 +18,8 @@ export const CLUSTER_PORTS: CheckSpec = {
 
 const FIX = 'Close them with the firewall rule in docs/ports.md, or with `deploy base` if KeyBuzz manages these hosts.';
 
-/** What status-ports.sh reports about a host: the ports that accept a connection, or `silent` if not even sshd does. */
-const TRIED = z.union([z.literal('silent'), text.regex(/^(?:\d{1,5}(?:,\d{1,5})*)?$/)]);
+/** What status-ports.sh reports about a host: the ports that accept a connection. */
+const TRIED = text.regex(/^(?:\d{1,5}(?:,\d{1,5})*)?$/);
 
 /** A host, and its TCP ports that only the cluster may use. */
 interface Target {
@@ -51,10 +50,7 @@ function planAttempts(roles: Roles, inventory: Inventory): { targets: Target[]; 
 export function listClusterPortProbes(roles: Roles, inventory: Inventory): Probe[] {
   const { targets, outsider } = planAttempts(roles, inventory);
   if (outsider === undefined) return [];
-  const inputs = {
-    SSH_PORT: String(getSshPort(inventory)),
-    TARGETS: targets.map(({ host, ports }) => `${host.privateIp}=${ports.join(',')}`),
-  };
+  const inputs = { TARGETS: targets.map(({ host, ports }) => `${host.privateIp}=${ports.join(',')}`) };
   return [{ host: outsider.name, script: 'base/status-ports.sh', inputs, timeoutSeconds: 10 }];
 }
 
@@ -83,9 +79,13 @@ export function assessClusterPorts(roles: Roles, inventory: Inventory, answers: 
   const untried = targets.flatMap(({ host: { name, privateIp } }) =>
     attempt(() => {
       const ports = facts[privateIp] ?? '';
-      if (ports === 'silent') return warn(`${outsider.name} can't reach ${name}`);
-      if (ports !== '') open.set(ports, [...(open.get(ports) ?? []), name]);
-      return undefined;
+      if (ports !== '') {
+        open.set(ports, [...(open.get(ports) ?? []), name]);
+        return undefined;
+      }
+      // A node that is down looks like a node with a firewall, so the node's own status has to tell them apart.
+      const own = answers.findLast(({ host }) => host === name);
+      return own?.outcome === 'unknown' ? warn(withoutFullStop(own.reason)) : undefined;
     }),
   );
   const findings = [

@@ -93,4 +93,14 @@ describeLong("a cluster's port that a container publishes on the private address
     expect([ending?.ending, pause]).toEqual(['ok', undefined]);
     expect([(await readCheck())?.answer, await admitsPeer()]).toEqual(['pass', true]);
   });
+
+  it('is not closed to a client that an older filter has admitted', async () => {
+    await sh(NODE, 'iptables -I keybuzz-published -s 10.0.0.0/16 -j RETURN');
+    await sh('install-01', `systemd-run --collect bash -c 'exec 3<>/dev/tcp/10.0.0.170/4567; sleep infinity'`);
+    const listClients = `nsenter --net --target "$(docker inspect -f '{{.State.Pid}}' node)" ss -Htn state established`;
+    await until('the client', 60_000, async () => (await sh(NODE, listClients)) || undefined);
+    const { pause } = await real.run('deploy', base);
+    expect(pause?.reason).toMatch(/outside the cluster.*10\.0\.0\.250 to port 4567.*break-in/);
+    expect(pause?.fix).toContain('`ufw allow from 10.0.0.250 to any port 4567 proto tcp`');
+  });
 });

@@ -158,10 +158,29 @@ describe("the rules for a cluster's port", () => {
     [[`limit tcp 80,6000:8000 ${ANY} any ${ANY} in`], `port=7000,from=${ANY}`],
     [[`allow any any ${ANY} any ${ANY} in_enp7s0`], `port=7000,from=${ANY}`],
     [[`allow tcp 7000 ${ANY} any 10.0.0.11 in`], ''],
-    [[`allow any any ${ANY} any 172.17.0.0/16 in`], ''],
+    [[`allow any any ${ANY} any ${ANY} in_docker0`], ''],
+    [[`allow udp 7000 ${ANY} any ${ANY} in`], ''],
+    [[`allow tcp 7000 203.0.113.120 any ${ANY} in`], `port=7000,from=${ANY}`],
+    [[`allow any any ${ANY} any 203.0.113.0/24 in`], 'port=7000,from=203.0.113.0/24'],
+    [
+      [`allow any 7000 ${ANY} any 10.0.5.0/24 in`, `allow any 7000 ${ANY} any 10.0.6.0/24 in`],
+      'port=7000,from=10.0.5.0/24 port=7000,from=10.0.6.0/24',
+    ],
+    ...[
+      `deny tcp 7000 ${ANY} any 10.0.0.0/24 in`,
+      `deny tcp 7000 10.0.0.120 any ${ANY} in`,
+      `deny tcp 7000 ${ANY} any ${ANY} in_enp7s0`,
+    ].map((partial): [string[], string] => [[partial, `allow tcp 7000 ${ANY} any ${ANY} in`], `port=7000,from=${ANY}`]),
+    [[`allow tcp 7000 ${ANY} any ${ANY} in`, `deny tcp 7000 ${ANY} any ${ANY} in`], `port=7000,from=${ANY}`],
     [[`deny tcp 7000 ${ANY} any ${ANY} in`, `allow any any ${ANY} any 10.0.0.0/16 in`], ''],
   ])('are checked against the rules %j of somebody else', async (rules, widened) => {
     const { facts } = await run('fact widened "$(widened_ports)"', [...NARROW, ...rules], RAFT);
     expect(facts.widened).toBe(widened);
+  });
+
+  it('are not widened by a rule for a part of a network that needs the port', async () => {
+    const rules = [...NARROW, `allow any any ${ANY} any 10.42.1.0/24 in`];
+    const { facts } = await run('fact widened "$(widened_ports)"', rules, [...RAFT, 'pods any any 10.42.0.0/16']);
+    expect(facts.widened).toBe('');
   });
 });

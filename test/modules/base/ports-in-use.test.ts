@@ -23,13 +23,15 @@ const socket = (protocol: string, local: string, program = 'app', peer = '*:*') 
 
 function check(
   listeners: string[],
-  { clients = [], rules = [], rules6 = [] }: Record<string, string[]> = {},
+  { clients = [], rules = [], rules6 = [], published = [], forwarded = [] }: Record<string, string[]> = {},
   isOn = false,
 ) {
   const tuples = (lines: string[]) => lines.map((rule) => `### tuple ### ${rule} in`).join('\n');
   const body = `
     ss() { if [[ $* == *-l ]]; then echo '${listeners.join('\n')}'; else echo '${clients.join('\n')}'; fi; }
     firewall_is_on() { ${isOn}; }; package_version() { echo 1; }; read_cgroup() { :; }; docker_runs() { false; }
+    list_published() { echo '${published.join('\n')}'; }; is_filtered() { ${isOn}; }
+    list_published_clients() { echo '${forwarded.join('\n')}'; }
     scratch_directory; USER_RULES=$SCRATCH_DIRECTORY/user.rules SSH_CONNECTION=
     echo '${tuples(rules)}' >$USER_RULES; echo '${tuples(rules6)}' >$SCRATCH_DIRECTORY/user6.rules
     read_connection
@@ -85,6 +87,7 @@ describe('ports in use when the firewall is switched on', () => {
     const clients = peers.map((peer) => socket('tcp', '10.0.0.120:2379', 'etcd', `${peer}:40000`));
     const { facts } = await check([socket('tcp', '*:2379', 'etcd')], { clients });
     expect(facts.reason).toContain(': 2379/tcp (etcd, from 172.17.0.2), 2379/tcp (etcd, from 2001:db8::9).');
+    expect(facts.reason).not.toContain('break-in');
   });
 });
 
@@ -100,5 +103,23 @@ describe("a cluster's port", () => {
     ];
     const { facts } = await check([socket('tcp', '*:7000', 'raft'), socket('tcp', '*:80')], { clients }, true);
     expect(facts.fix).toContain('`ufw allow from 10.0.0.152 to any port 7000 proto tcp`');
+  });
+
+  it('is not closed to a client of a container, even if the published port is already filtered', async () => {
+    const published = ['tcp 7000 raft 7 7000', 'tcp 8080 web 8 80'];
+    const forwarded = ['10.0.0.121', '10.0.0.152'];
+    const { facts } = await check([], { published, forwarded }, true);
+    expect(facts.fix).toContain('`ufw allow from 10.0.0.152 to any port 7000 proto tcp`');
+    const rules = [`allow tcp 7000 ${ANY} any 10.0.0.152`];
+    expect((await check([], { published, forwarded, rules }, true)).exitCode).toBe(0);
+  });
+
+  it.each([
+    ['a service', { clients: [socket('tcp', '10.0.0.120:7000', 'raft', '10.0.0.152:40000')] }],
+    ['a container', { published: ['tcp 7000 raft 7 7000'], forwarded: ['10.0.0.152'] }],
+  ])('of %s gets a warning of a break-in before the rule for a host outside the cluster', async (_, found) => {
+    const { facts } = await check([socket('tcp', '*:7000', 'raft')], found);
+    expect(facts.reason).toMatch(/^A host outside the cluster is connected .*10\.0\.0\.152 to port 7000.*break-in/);
+    expect(facts.fix).toMatch(/docs\/ports\.md.*mariadb\.otherNodes.*`ufw allow from 10\.0\.0\.152 /);
   });
 });

@@ -22,6 +22,29 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
+describe('the preflight of a deploy', () => {
+  it.each([
+    ['refuses an installed 10.6', '1:10.6.22-0ubuntu0.22.04.1', '1:11.8.3-1', 69],
+    ['refuses to install 10.6', '', '1:10.6.22-0ubuntu0.22.04.1', 69],
+    ['accepts an installed 10.11', '1:10.11.14-0+deb12u2', '1:10.6.22-1', 0],
+    ['accepts to install 11.8', '', '1:11.8.3-1', 0],
+    ['leaves the version to the next step while apt has no package lists', '', '', 0],
+  ])('%s', async (_, installed, candidate, exitCode) => {
+    // The script ends at the first requirement that follows the version.
+    const body = `
+      package_version() { printf '${installed}'; }
+      apt-cache() { ${candidate === '' ? 'return 100' : `printf 'Package: mariadb-server\\nVersion: ${candidate}\\n'`}; }
+      require_host() { :; }; require_unit() { exit 0; }
+      server_preflight`;
+    const ran = await runShell(body, {
+      needs: [...needs, 'mariadb/server.sh'],
+      inputs: { ...inputs, ADDRESS: '10.0.0.170' },
+    });
+    expect(ran.exitCode).toBe(exitCode);
+    expect(ran.facts.reason ?? '').toMatch(exitCode === 0 ? /^$/ : /10\.10.* 10\.6\.22\b/);
+  });
+});
+
 describe('the position of a stopped node', () => {
   const read = async () => {
     const ran = await run(

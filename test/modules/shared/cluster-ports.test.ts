@@ -15,6 +15,8 @@ function answerWith(...open: string[]): HostAnswer {
 
 const LOST: HostAnswer = { ...answerWith(), outcome: 'unknown', reason: 'install-01 is unreachable (timeout).' };
 
+const LOST_NODE: HostAnswer = { ...LOST, host: 'maria-02', reason: 'maria-02 is unreachable (timeout).' };
+
 const assess = (answers: HostAnswer[], of: Inventory = inventory) =>
   mariadb.assess(of, answers).find(({ check }) => check === 'cluster-ports');
 
@@ -28,6 +30,20 @@ describe('the check cluster-ports', () => {
     const TARGETS = [120, 121, 122].map((node) => `10.0.0.${node}=8008,7000,2379,2380`);
     expect(postgresql.outsideProbes?.(inventory)).toMatchObject([{ host: 'install-01', inputs: { TARGETS } }]);
   });
+
+  it('leaves the SSH port alone, where `ufw limit` would count each attempt', () => {
+    expect(Object.keys(mariadb.outsideProbes?.(inventory)[0]?.inputs ?? {})).toEqual(['TARGETS']);
+  });
+
+  it.each(MODULES.filter(({ outsideProbes }) => outsideProbes))(
+    'only tries nodes whose own status in $name shows whether they are reachable',
+    (module) => {
+      const asked = module.probes(inventory).map(({ host }) => host);
+      const targets = String(module.outsideProbes?.(inventory)[0]?.inputs.TARGETS);
+      const tried = inventory.hosts.filter(({ privateIp }) => targets.includes(`${privateIp}=`));
+      expect(asked).toEqual(expect.arrayContaining(tried.map(({ name }) => name)));
+    },
+  );
 
   it('asks another host if the orchestrator may connect', () => {
     const platform = parsePlatform('mariadb: { otherNodes: [10.0.0.250] }', 'platform.yaml');
@@ -49,8 +65,12 @@ describe('the check cluster-ports', () => {
     });
   });
 
+  it('warns of an open port on a node that SSH does not reach', () => {
+    expect(assess([answerWith('', '4567', ''), LOST_NODE])).toMatchObject({ answer: 'warn', value: 'open' });
+  });
+
   it.each([
-    ['a node is silent', [answerWith('', 'silent', '')], "install-01 can't reach maria-02"],
+    ['a node is unreachable', [answerWith('', '', ''), LOST_NODE], 'maria-02 is unreachable (timeout)'],
     ['the answer is malformed', [answerWith('', '', 'none')], 'install-01 did not report 10.0.0.172'],
     ['the orchestrator is unreachable', [LOST], 'install-01 is unreachable (timeout)'],
     ['the orchestrator was not asked', [], 'install-01 was not checked'],

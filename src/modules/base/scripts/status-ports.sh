@@ -2,11 +2,11 @@
 # needs: lib.sh python.sh half_open.py
 #
 # Purpose: report which ports of a cluster accept a connection from this host, without the services noticing it.
-# Inputs: SSH_PORT, TARGETS (address=port,port of each host).
+# Inputs: TARGETS (address=port,port of each host).
 # Changes: nothing.
 
 main() {
-  run_python half_open.report "$SSH_PORT" "${TARGETS[@]}"
+  run_python half_open.report "${TARGETS[@]}"
 }
 
 main "$@" </dev/null

@@ -103,6 +103,16 @@ RULES_AWK='
     return 0
   }
 
+  # Whether an earlier rule denies all traffic that rule r would admit to this port.
+  function is_behind_deny(r, protocol, port, d) {
+    for (d = 1; d < r; d++) {
+      if (ACTION[d] !~ /^(deny|reject)$/ || !overlaps(d, protocol, port)) continue
+      if (INTERFACE[d] != "" && INTERFACE[d] != INTERFACE[r]) continue
+      if (contains(FROM[d], FROM[r]) && contains(TO[d], TO[r])) return 1
+    }
+    return 0
+  }
+
   # Whether a wanted rule allows this traffic.
   function is_wanted_for(protocol, port, source, w) {
     for (w = 1; w <= WANTED; w++) {
@@ -177,18 +187,19 @@ outdated_ports() {
     print substr(list, 2)'
 }
 
-# widened_ports: prints `port=<port>,from=<network>` for each of CLUSTER_PORTS that somebody else's rule opens to a network
-# with other hosts. A rule for a single address is a deliberate exception, such as for Prometheus.
+# widened_ports: prints `port=<port>,from=<network>` for each rule of somebody else that opens one of CLUSTER_PORTS to a network
+# that doesn't need it. A rule for a single address is a deliberate exception, such as for Prometheus. A rule for the
+# loopback interface or for a bridge of Docker admits no other host.
 widened_ports() {
   query_rules '
-    for (p = split(ports, PORT, " "); p > 0; p--) {
+    n = split(ports, PORT, " ")
+    for (p = 1; p <= n; p++) {
       split(PORT[p], word, "/")
-      for (i = 1; i <= HOSTS; i++) {
-        if (is_wanted_for(word[2], word[1], HOST[i])) continue
-        r = first_match(word[2], word[1], HOST[i])
-        if (ACTION[r] !~ /^(allow|limit)$/ || size(FROM[r]) == 1) continue
-        list = " port=" word[1] ",from=" FROM[r] list
-        break
+      for (r = 1; r <= COUNT; r++) {
+        if (ACTION[r] !~ /^(allow|limit)$/ || !overlaps(r, word[2], word[1])) continue
+        if (size(FROM[r]) == 1 || INTERFACE[r] ~ /^(lo$|docker0$|br-)/) continue
+        if (is_wanted_for(word[2], word[1], FROM[r]) || is_behind_deny(r, word[2], word[1])) continue
+        list = list " port=" word[1] ",from=" FROM[r]
       }
     }
     print substr(list, 2)' ports="${CLUSTER_PORTS[*]}"

@@ -71,14 +71,13 @@ class Link:
             self.accepted.add(port)
 
 
-def report(ssh_port, *targets):
-    """Reports the open ports of each `address=port,port`, or `silent` if not even its SSH port answers."""
-    ssh_port = int(ssh_port)
+def report(*targets):
+    """Reports the open ports of each `address=port,port`."""
     # This socket never listens. It keeps other programs from using the port from which we send.
     with socket.socket() as reserved:
         reserved.bind(("", 0))
         links = [
-            Link(address, {ssh_port, *map(int, ports.split(","))}, reserved.getsockname()[1])
+            Link(address, set(map(int, ports.split(","))), reserved.getsockname()[1])
             for address, ports in parse_pairs(targets).items()
         ]
         for _ in range(ROUNDS):
@@ -86,8 +85,7 @@ def report(ssh_port, *targets):
                 link.send()
             receive_for(ROUND_SECONDS, links)
     for link in links:
-        ports = ",".join(map(str, sorted(link.accepted - {ssh_port})))
-        fact(f"open.{link.address}", ports if link.accepted else "silent")
+        fact(f"open.{link.address}", ",".join(map(str, sorted(link.accepted))))
 
 
 def receive_for(seconds, links):

@@ -89,6 +89,14 @@ assess_listeners() {
   done <<<"$sockets"
 }
 
+# print_client_rule <TCP port> <client> <owner of the port>: prints a line of rules_to_add. For a cluster's port, the line has a
+# third column that names the connection, because the client may be an intruder.
+print_client_rule() {
+  local outsider=''
+  if is_cluster_port tcp "$1"; then outsider="$2 to port $1"; fi
+  printf '%s\n' "$1/tcp ($3, from $2)|ufw allow from $2 to any port $1 proto tcp|$outsider"
+}
+
 # rules_to_add: prints `<port and who uses it>|<ufw command>` for each listener or connected client that would be cut off. A
 # firewall that is already on can only cut off the clients of a cluster's port, whose rules follow the inventory.
 rules_to_add() {
@@ -113,25 +121,29 @@ rules_to_add() {
     elif [[ $protocol == tcp && $port != "$LOCAL_PORT" ]]; then
       while read -r client; do
         if has_rule_for_client "$port" "$client"; then continue; fi
-        printf '%s\n' "$port/tcp ($(socket_owner "$port" "$pid" "$program"), from $client)|ufw allow from $client to any port $port proto tcp"
+        print_client_rule "$port" "$client" "$(socket_owner "$port" "$pid" "$program")"
       done < <(awk -v port="$port" '$1 == "tcp" && $2 == port && $3 != $4 && !seen[$4]++ { print $4 }' <<<"$clients")
     fi
   done <<<"$found"
 }
 
 # join_column <lines> <number> <separator>: prints the distinct values of a column of rules_to_add on one line.
-join_column() { awk -F'|' -v at="$2" -v between="$3" '!seen[$at]++ { printf "%s%s", n++ ? between : "", $at }' <<<"$1"; }
+join_column() { awk -F'|' -v at="$2" -v between="$3" '$at != "" && !seen[$at]++ { printf "%s%s", n++ ? between : "", $at }' <<<"$1"; }
 
 # require_ports_stay_open: refuses to switch on, narrow or extend the firewall to Docker if that would close a port in use.
 require_ports_stay_open() {
-  local missing published install=''
+  local missing published outsiders reason rules install=''
   missing=$(rules_to_add) || refuse "Can't list the ports that are in use." "Run apt-get install iproute2, then try again."
   published=$(published_rules_to_add) || refuse "Can't list the ports that Docker publishes." "Check Docker, then try again."
   missing+=${missing:+${published:+$'\n'}}$published
   if [[ -z $missing ]]; then return 0; fi
   if [[ -z $(package_version ufw) ]]; then install='apt-get install ufw; '; fi
-  refuse "The firewall would close ports that are in use: $(join_column "$missing" 1 ', ')." \
-    "Add these rules on the host, or stricter ones: \`$install$(join_column "$missing" 2 '; ')\`."
+  reason="The firewall would close ports that are in use: $(join_column "$missing" 1 ', ')."
+  rules="these rules on the host, or stricter ones: \`$install$(join_column "$missing" 2 '; ')\`."
+  outsiders=$(join_column "$missing" 3 ', ')
+  if [[ -z $outsiders ]]; then refuse "$reason" "Add $rules"; fi
+  refuse "A host outside the cluster is connected to a cluster's port: $outsiders. Unless you know why, this may be a break-in. $reason" \
+    "See docs/ports.md first. A Galera arbitrator belongs in mariadb.otherNodes. Only if you trust each client, add $rules"
 }
 
 # show_limited_ports: puts the ports in the plan that stay open, but no longer to everybody.

@@ -48,12 +48,15 @@ is_filtered() {
   iptables -w 5 -C DOCKER-USER -j "$PUBLISHED_CHAIN" && iptables -w 5 -C "$PUBLISHED_CHAIN" $(match_published "$1" "$2") -j DROP
 } 2>/dev/null
 
-# list_exposed: the lines of list_published for ports that everybody can reach, although no rule allows that.
+# is_exposed <protocol> <port>: succeeds when everybody can reach the published port, although no rule allows that.
+is_exposed() { ! is_filtered "$1" "$2" && ! is_public "$1" "$2"; }
+
+# list_exposed: prints the lines of list_published for the exposed ports.
 list_exposed() {
   local published protocol port rest
   published=$(list_published) || return 1
   while read -r protocol port rest; do
-    if [[ -z $port ]] || is_filtered "$protocol" "$port" || is_public "$protocol" "$port"; then continue; fi
+    if [[ -z $port ]] || ! is_exposed "$protocol" "$port"; then continue; fi
     printf '%s\n' "$protocol $port $rest"
   done <<<"$published"
 }
@@ -66,21 +69,21 @@ list_published_clients() {
   done < <(nsenter --net --target "$1" ss -Htn state established "sport = :$2" | grep -oE '[0-9]+(\.[0-9]+){3}' | sort -u)
 }
 
-# published_rules_to_add: like rules_to_add in ports-in-use.sh, for the ports that a deploy would begin to filter.
+# published_rules_to_add: like rules_to_add in ports-in-use.sh, for the ports that a deploy would begin to filter. It also
+# checks a cluster's port that is already filtered, because a deploy may narrow that filter.
 published_rules_to_add() {
-  local exposed protocol port name pid own client
-  exposed=$(list_exposed) || return 1
+  local published protocol port name pid own client
+  published=$(list_published) || return 1
   while read -r protocol port name pid own; do
-    if [[ -z $port ]]; then continue; fi
+    if [[ -z $port ]] || ! { is_cluster_port "$protocol" "$port" || is_exposed "$protocol" "$port"; }; then continue; fi
     if [[ $(access_to "$protocol" "$port" any) == closed ]]; then
       printf '%s\n' "$port/$protocol (container $name)|ufw allow $port/$protocol"
     elif [[ $protocol == tcp ]]; then
       for client in $(list_published_clients "$pid" "$own"); do
-        if has_rule_for_client "$port" "$client"; then continue; fi
-        printf '%s\n' "$port/tcp (container $name, from $client)|ufw allow from $client to any port $port proto tcp"
+        if ! has_rule_for_client "$port" "$client"; then print_client_rule "$port" "$client" "container $name"; fi
       done
     fi
-  done <<<"$exposed"
+  done <<<"$published"
 }
 
 # published_rules <lines that start with a protocol and a port>: for iptables-restore. Containers can still reach each other.

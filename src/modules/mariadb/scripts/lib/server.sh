@@ -67,10 +67,25 @@ require_same_cluster() {
     "Correct mariadb.cluster in platform.yaml."
 }
 
+# require_allowlist_support: refuses a MariaDB that would not start with the setting wsrep_allowlist. Without package lists, apt
+# doesn't know which version it will install. The next step then checks the installed version before it writes the setting.
+require_allowlist_support() {
+  local version
+  version=$(package_version mariadb-server)
+  if [[ -z $version ]]; then
+    version=$(apt-cache show --no-all-versions mariadb-server 2>/dev/null | sed -n 's/^Version: //p') || true
+  fi
+  version=${version#*:}
+  if [[ -z $version ]] || dpkg --compare-versions "$version" ge 10.10; then return 0; fi
+  refuse "KeyBuzz needs MariaDB 10.10 or later for Galera's allowlist, but this host's package is version ${version%%[-+]*}." \
+    "Upgrade the host and its MariaDB to Debian 12, Ubuntu 24.04 or later, then try again."
+}
+
 # server_preflight: refuses what would make a deploy fail, and names it.
 server_preflight() {
   local port
   require_host "$ADDRESS"
+  require_allowlist_support
   require_unit "$MARIADB_UNIT"
   for port in "$MARIADB_PORT" "$GALERA_PORT" "$IST_PORT" "$SST_PORT"; do require_port "$port" "$MARIADB_UNIT"; done
   require_space "$MARIADB_DATA" 2048
