@@ -203,6 +203,7 @@ function statusHost(call: Call): ScriptResult {
   const { isDiskFull } = call.host;
   return facts([
     ['stopped-units', listUnstarted(call).flatMap(listUnits).join(' ')],
+    ['outdated-files', ''],
     ['disk.used', isDiskFull ? 100 : 12],
     ...listSources(call).map((source) => [`source.${source.name}.state`, describeSource(source)] as const),
     ['free-bytes', isDiskFull ? 0 : 440_000 * MB],

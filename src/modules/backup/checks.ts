@@ -2,7 +2,7 @@ import { formatBytes, listNames } from '../../core/text.ts';
 import type { BackupOverview } from '../contract/checks.ts';
 import type { Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { attempt, fail, SEVERITY, type Finding, type Findings } from '../shared/findings.ts';
+import { attempt, fail, SEVERITY, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { SOURCE_CHECKS } from './source-checks.ts';
 import { OFF_SITE } from './sources.ts';
 import type { Backups, SourceReport, SourceState } from './state.ts';
@@ -47,13 +47,20 @@ function testUnits({ label, facts: { 'stopped-units': stopped } }: Backups['host
   return stopped.length > 0 && fail(`${listNames(stopped)} ${are} stopped or disabled on ${label}`);
 }
 
+/** An upgrade of KeyBuzz leaves the installed jobs as they are. */
+function testFiles({ label, facts: { 'outdated-files': outdated } }: Backups['host']): Findings {
+  const text = `The backup jobs on ${label} differ from those of this version of KeyBuzz`;
+  return outdated.length > 0 && { ...warn(text), fix: 'Type `deploy backup`.' };
+}
+
 function testJobs({ host, orchestrators, sources }: Backups): Findings {
   const testAddresses = (source: SourceReport) =>
     testSource(source, ({ name, addresses }) => {
       const isSame = source.hosts.every(({ privateIp }) => addresses.includes(privateIp));
       return !isSame && fail(`The hosts of ${name} have changed since its backups were set up`);
     });
-  return [[host, ...orchestrators].map((report) => attempt(() => testUnits(report))), sources.map(testAddresses)];
+  const testHost = (report: Backups['host']) => [testUnits, testFiles].map((test) => attempt(() => test(report)));
+  return [[host, ...orchestrators].map(testHost), sources.map(testAddresses)];
 }
 
 /** The weekly jobs of all sources run at the same time. */
@@ -71,7 +78,8 @@ export const CHECKS: Check<Backups>[] = [
     id: 'jobs',
     title: 'Backup jobs are scheduled',
     failure: 'Backup jobs are stopped',
-    criterion: 'the stream and the timers of each source are active and enabled, for the hosts of the inventory',
+    criterion:
+      'the stream and the timers of each source are active and enabled, for the hosts of the inventory, and their files are current',
     isVital: true,
     assess(backups) {
       const stopped = [backups.host, ...backups.orchestrators].flatMap(({ known }) => known['stopped-units'] ?? []);

@@ -2,7 +2,7 @@ import { formatAge, formatBytes, withoutFullStop } from '../../core/text.ts';
 import type { CheckSpec } from '../contract/checks.ts';
 import { fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { OFF_SITE, OWN_STATE } from './sources.ts';
-import type { SourceState } from './state.ts';
+import { DAMAGE_FIX, type SourceState } from './state.ts';
 
 const DAY = 86_400;
 
@@ -36,9 +36,15 @@ function testAge({ name, now, backups, lastBackup, isBackingUp }: SourceState, w
 }
 
 function testSchedule(source: SourceState): Findings {
-  const { name, intervalSeconds } = source;
+  const { name, intervalSeconds, offSiteError } = source;
   const limits = { warn: 1.5 * intervalSeconds, fail: 2 * intervalSeconds };
-  return name !== OFF_SITE && testAge(source, `backup of ${name}`, limits);
+  return [
+    name !== OFF_SITE && testAge(source, `backup of ${name}`, limits),
+    offSiteError !== undefined && {
+      ...fail(`The newest off-site copy lacks backups of ${name}: ${offSiteError}`),
+      fix: DAMAGE_FIX,
+    },
+  ];
 }
 
 function testSheet({ now, confirmedAt = null }: SourceState): Findings {

@@ -5,7 +5,7 @@ import { DISK, type DiskReport } from '../shared/disk.ts';
 import { json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { fail, type Finding } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
-import { listOrchestrators, listUncovered, OWN_STATE, type Source } from './sources.ts';
+import { listOrchestrators, listUncovered, OFF_SITE, OWN_STATE, type Source } from './sources.ts';
 
 /** Seconds since 1970, by the backup host's clock. */
 const moment = z.number().min(0).max(1e10);
@@ -43,20 +43,34 @@ const SourceState = z.object({
   stream: Stream.nullable(),
   /** Only for KeyBuzz's own state: when somebody last entered the current recovery sheet. */
   confirmedAt: moment.nullish(),
+  /** Only for the off-site copy: why its newest snapshot lacks backups of a source, by the name of that source. */
+  skipped: z.record(text, text).optional(),
   isBackingUp: z.boolean(),
   lastBackup: JobResult.nullable(),
   lastTest: JobResult.nullable(),
 });
 
 /** What the backup host has of a source. `log` is what its stream carries. */
-export type SourceState = z.infer<typeof SourceState> & { name: string; intervalSeconds: number; log: string };
+export type SourceState = z.infer<typeof SourceState> & {
+  name: string;
+  intervalSeconds: number;
+  log: string;
+  /** Why the newest off-site copy lacks backups of this source. */
+  offSiteError: string | undefined;
+};
+
+const names = text.transform((list) => list.split(' ').filter(Boolean));
 
 const HOST = {
   facts: {
-    'stopped-units': text.transform((units) => units.split(' ').filter(Boolean)),
+    'stopped-units': names,
+    'outdated-files': names,
     'free-bytes': wholeNumber,
   },
 };
+
+/** What to do about files of a source that the backup host can't handle. */
+export const DAMAGE_FIX = 'See “What a hacked source can do” in docs/backups.md.';
 
 /** A source's state, or why there is none. */
 export type SourceReport = Pick<Source, 'name' | 'hosts'> & ({ state: SourceState } | { problem: Finding });
@@ -72,18 +86,27 @@ export interface Backups {
 /** Parses what the status scripts have reported about these sources. */
 export function readBackups(site: Site<'stores'>, sources: readonly Source[], answers: readonly HostAnswer[]): Backups {
   const [store] = site.stores;
+  const facts = { state: json(SourceState), unreadable: text.optional() };
+  const skipped = readReport({ key: `source.${OFF_SITE}`, facts }, store, answers).known.state?.skipped;
   const readSource = ({ name, hosts, schedule, stream }: Source): SourceReport => {
-    const { known, problem } = readReport(
-      { key: `source.${name}`, facts: { state: json(SourceState) } },
-      name === OWN_STATE ? (hosts[0] ?? store) : store,
-      answers,
-    );
+    const host = name === OWN_STATE ? (hosts[0] ?? store) : store;
+    const { known, problem } = readReport({ key: `source.${name}`, facts }, host, answers);
     if (known.state !== undefined)
       return {
         name,
         hosts,
-        state: { ...known.state, name, log: stream ?? 'log', intervalSeconds: SCHEDULES[schedule].seconds },
+        state: {
+          ...known.state,
+          name,
+          log: stream ?? 'log',
+          intervalSeconds: SCHEDULES[schedule].seconds,
+          offSiteError: skipped?.[name],
+        },
       };
+    if (known.unreadable !== undefined) {
+      const unreadable = fail(`The backups of ${name} can't be read: ${known.unreadable}`);
+      return { name, hosts, problem: { ...unreadable, fix: DAMAGE_FIX } };
+    }
     return { name, hosts, problem: problem ?? fail(`Backups of ${name} are not set up`) };
   };
   return {

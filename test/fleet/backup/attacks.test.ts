@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { until } from '../host/process.ts';
-import { attempt, STORE, succeed, VOLUME } from './backups.ts';
+import { runStatus } from '../operator.ts';
+import { attempt, readSource, STORE, succeed, VOLUME } from './backups.ts';
 import { forgeSnapshot, listExposed } from './sandbox.ts';
 import { CONTAINER, NATIVE, openStandalone, type Standalone } from './standalone.ts';
 
@@ -34,6 +35,24 @@ async function backUpTablespace(path: string): Promise<void> {
   await real.sh(NATIVE, `rm ${DATA}/pg_tblspc/99999 ${path}`);
 }
 
+describe('the status of the installed jobs', () => {
+  const readAnswer = async () => (await runStatus(real, 'backup')).find(({ check }) => check === 'jobs')?.answer;
+
+  it('passes after a deploy', async () => {
+    expect(await readAnswer()).toBe('pass');
+  });
+
+  it.each(['/usr/local/lib/keybuzz-backup/jobs.py', '/etc/systemd/system/keybuzz-backup@.service'])(
+    'warns while %s is that of another version',
+    async (path) => {
+      await real.sh(STORE, `sed -i '1i # Another version.' ${path}`);
+      const answer = await readAnswer();
+      await real.sh(STORE, `sed -i 1d ${path}; systemctl daemon-reload`);
+      expect(answer).toBe('warn');
+    },
+  );
+});
+
 describe('a hacked database host', () => {
   it.each([`validate backup ${NATIVE}`, `restore ${NATIVE} --copy`, `restore ${NATIVE}`])(
     "can't make `%s` unpack its software into /root",
@@ -60,6 +79,27 @@ describe('a hacked database host', () => {
     await backUpTablespace(path);
     expect(await real.sh(STORE, `find /var/lib/barman ${VOLUME} -name usercustomize.py -print -delete`)).toBe('');
   });
+
+  it.each(['/run/keybuzz-barman/x', '/dev/shm/x'])(
+    "can't fill the host's memory with a tablespace at %s",
+    async (path) => {
+      await backUpTablespace(path);
+      expect(await real.sh(STORE, 'find /run /dev/shm -name usercustomize.py -print -delete')).toBe('');
+      await real.sh(STORE, `rm -rf ${VOLUME}/locks/*/x`);
+    },
+  );
+
+  it.each(['echo status=DONE >', 'ln -s /etc/passwd'])(
+    'fails only its own status after `%s` makes a record',
+    async (plant) => {
+      const record = `${VOLUME}/barman/${NATIVE}-1/meta/x-backup.info`;
+      await real.sh(STORE, `${plant} ${record}`);
+      const [own, other] = [await readSource(real, NATIVE), await readSource(real, CONTAINER)];
+      await real.sh(STORE, `rm ${record}`);
+      expect(own.answer).toBe('fail');
+      expect(other.windows).toHaveLength(1);
+    },
+  );
 
   it("finds no way from its Barman to another source's password or backups, or to systemd", async () => {
     const [own, other] = await Promise.all([findReceiver(NATIVE), findReceiver(CONTAINER)]);
@@ -98,6 +138,10 @@ describe('the units that handle what a source sends', () => {
     expect(await listExposed(real, STORE, 'keybuzz-copy-*', 'keybuzz-sandbox-*')).toEqual([]);
     const limits = await real.sh(STORE, "systemctl show --value -p MemoryMax 'keybuzz-copy-*' 'keybuzz-sandbox-*'");
     expect(limits).toMatch(/^\d+(?:\s+\d+){2,}$/);
+    expect(await real.sh(STORE, `systemctl show --value -p MemoryMax keybuzz-upkeep@${NATIVE}`)).toMatch(/^\d+$/);
+    const readScore = (unit: string) => real.sh(STORE, `systemctl show --value -p OOMScoreAdjust '${unit}'`);
+    expect(await readScore('keybuzz-copy-*')).toBe('1000');
+    expect(await readScore('keybuzz-sandbox-*')).not.toContain('1000');
   });
 
   it('end when their job is killed', async () => {

@@ -24,6 +24,8 @@ describe('the checks of backup', () => {
 
   it.each<[string, string, Fault]>([
     ['a stopped timer', 'jobs: fail', { facts: { 'stopped-units': 'keybuzz-backup@postgresql.timer' } }],
+    ['jobs of an earlier version', 'jobs: warn', { facts: { 'outdated-files': 'jobs.py' } }],
+    ['a source that the off-site copy lacks', 'fresh: fail', { source: 'off-site', skipped: { postgresql: 'Error' } }],
     ['a node that is new in the inventory', 'jobs: fail', { addresses: ['10.0.0.120'] }],
     ['no backup after a successful job', 'fresh: fail', { backups: [] }],
     ['a failed job after a recent backup', 'fresh: warn', { lastBackup: jobResult(0, { reason: 'Wrong password.' }) }],

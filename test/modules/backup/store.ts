@@ -53,7 +53,7 @@ export function assessFault({ facts: changed, source = 'postgresql', ...fault }:
     const addresses = hosts.map(({ privateIp }) => privateIp);
     return [`source.${name}.state`, describeSource(addresses, name === source ? fault : {})] as const;
   });
-  const host = { 'stopped-units': '', 'disk.used': '10', 'free-bytes': String(500 * GB) };
+  const host = { 'stopped-units': '', 'outdated-files': '', 'disk.used': '10', 'free-bytes': String(500 * GB) };
   const facts = { ...host, ...Object.fromEntries(states), ...changed };
   return backup.assess(
     inventory,

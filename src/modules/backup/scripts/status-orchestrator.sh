@@ -5,6 +5,7 @@
 
 main() {
   list_units | report_stopped
+  report_outdated
   run_python commands.report_status
 }
 

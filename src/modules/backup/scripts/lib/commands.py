@@ -22,6 +22,7 @@ from store import (
     list_sources,
     locked,
     quote,
+    quote_error,
     wait_for,
     write_json,
 )
@@ -52,12 +53,23 @@ def describe(source):
     }
 
 
+def try_describe(source):
+    """Returns the state and None, or None and the error. A hacked source's files can cause any type of error."""
+    try:
+        return describe(source), None
+    except Exception as error:
+        return None, quote_error(error)
+
+
 @explaining()
 def report_status():
     sources = list_sources()
     with ThreadPoolExecutor() as pool:
-        for source, state in zip(sources, pool.map(describe, sources), strict=True):
-            fact(f"source.{source.name}.state", json.dumps(state))
+        for source, (state, error) in zip(sources, pool.map(try_describe, sources), strict=True):
+            if error:
+                fact(f"source.{source.name}.unreadable", error)
+            else:
+                fact(f"source.{source.name}.state", json.dumps(state))
     if VOLUME.exists():
         fact("free-bytes", shutil.disk_usage(VOLUME).free)
 
@@ -106,7 +118,11 @@ def run_missing_jobs(mode, *names):
     for done, name in enumerate(names):
         if mode == "apply":
             await_idle("backup", find_source(name))
-        has_backups = name in known and describe(known[name])["backups"]
+        state, error = try_describe(known[name]) if name in known else (None, None)
+        if error:
+            check(f"backup.{name}", "fail", "failed", f"The backups of {name} can't be read: {error}.")
+            continue
+        has_backups = state and state["backups"]
         for job, detail in JOBS.items():
             if has_backups and "text" in (known[name].read_result(job) or {}):
                 continue

@@ -21,8 +21,10 @@ from store import (
     count,
     format_flag,
     format_size,
+    list_names,
     list_sources,
     locked,
+    quote_error,
     require_room,
     run,
     write_file,
@@ -68,11 +70,29 @@ def link_entry(origin, target):
     return 1
 
 
-def drop_stale_segments(directory):
+def drop_stale_segments(series):
     """A segment may have been finished after its beginning was copied."""
-    for partial in directory.glob("barman/*/streaming/*.partial"):
-        if partial.with_suffix("").exists() or any(partial.parents[1].glob(f"wals/*/{partial.stem}")):
+    for partial in series.glob("streaming/*.partial"):
+        if partial.with_suffix("").exists() or any(series.glob(f"wals/*/{partial.stem}")):
             partial.unlink()
+
+
+def link_series(origin, target):
+    """Links Barman's directory like `link_tree`. Returns the number of files, and the errors by the source's name.
+
+    A hacked server chooses the files of its series, so it can cause any type of error. That series is left out.
+    """
+    target.mkdir(mode=origin.stat().st_mode & 0o777)
+    files, skipped = 0, {}
+    for name in sorted(os.listdir(origin)):
+        try:
+            linked = link_entry(origin / name, target / name)
+            drop_stale_segments(target / name)
+            files += linked
+        except Exception as error:
+            skipped[name.rpartition("-")[0] or name] = quote_error(error)
+            shutil.rmtree(target / name, ignore_errors=True)
+    return files, skipped
 
 
 def list_contents(directory):
@@ -116,10 +136,31 @@ class OffSiteDriver(DumpDriver):
         with ExitStack() as locks:
             for other in list_sources():
                 locks.enter_context(locked(f"{other.name}.retention", fcntl.LOCK_SH))
-            files = sum(link_tree(VOLUME / name, directory / name) for name in DIRECTORIES)
+            files = sum(link_tree(VOLUME / name, directory / name) for name in DIRECTORIES if name != "barman")
+            series_files, skipped = link_series(VOLUME / "barman", directory / "barman")
         shutil.rmtree(directory / "sources" / source.name, ignore_errors=True)
-        drop_stale_segments(directory)
-        return {"items": files, "identity": VOLUME_ID.read_text(), "contents": " ".join(list_contents(directory))}
+        return {
+            "items": files + series_files,
+            "identity": VOLUME_ID.read_text(),
+            "contents": " ".join(list_contents(directory)),
+            "skipped": skipped,
+        }
+
+    def read_skipped(self, source):
+        """Returns why the newest snapshot lacks backups of a source, by the name of that source."""
+        snapshots = self.open_repository(source).list_snapshots()
+        return snapshots[-1].notes.get("skipped", {}) if snapshots else {}
+
+    def back_up(self, source):
+        """Fails if a source was left out, but only after the other sources have been copied."""
+        result = super().back_up(source)
+        if skipped := self.read_skipped(source):
+            reason = f"It has the other sources, but lacks backups of {list_names(skipped)}."
+            raise BackupError(reason, "Type `status backup` to see the cause.")
+        return result
+
+    def describe(self, source):
+        return {**super().describe(source), "skipped": self.read_skipped(source)}
 
     def make_copy(self, scratch, snapshot):
         """Of some files only: the volume has no room for itself."""

@@ -29,7 +29,7 @@ deploy_program() {
 # deploy_jobs <line for their services>...
 deploy_jobs() {
   local index
-  ensure_unit backup@.service recorded_unit backup 'Back up %i' "$@"
+  ensure_unit backup@.service backup_unit "$@"
   ensure_unit restore-test@.service recorded_unit restore-test 'Test the restore of %i' "$@" '' '[Unit]' 'After=keybuzz-backup@%i.service'
   for index in "${!SOURCES[@]}"; do ensure_unit "backup@${SOURCES[index]}.timer" timer_unit "${CALENDARS[index]} $TIME_ZONE"; done
   # A day after the weekly backups, so that it replays a day's WAL.

@@ -20,6 +20,7 @@ from store import LOCKS, VOLUME, run
 MEMORY_PERCENT = 75
 
 # PrivateUsers also keeps two units of the same user from reaching each other's files through /proc/<pid>/root.
+# PrivateDevices alone would share the host's /dev/shm, to which every user may write.
 # RestrictSUIDSGID would fail the backup of a data directory whose folders have the setgid bit.
 SANDBOX = (
     "Environment=PATH=/usr/local/bin:/usr/bin:/bin",
@@ -28,6 +29,7 @@ SANDBOX = (
     "PrivateUsers=yes",
     "PrivateIPC=yes",
     "PrivateDevices=yes",
+    "TemporaryFileSystem=/dev/shm:mode=1777",
     "ProtectSystem=strict",
     "ProtectProc=invisible",
     "ProtectClock=yes",
@@ -44,7 +46,6 @@ SANDBOX = (
     "SystemCallFilter=@system-service",
     "SystemCallErrorNumber=EPERM",
     f"MemoryMax={MEMORY_PERCENT}%",
-    "OOMScoreAdjust=1000",
 )
 
 # systemd mounts into this directory what a unit may see.

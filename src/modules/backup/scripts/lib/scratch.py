@@ -98,7 +98,8 @@ class Scratch:
     def start(self, *command):
         """Starts a program of the source's software, or one of this host if the copy was created without software."""
         root = self.root if self.root.exists() else None
-        self.launch(confine(USER, root=root, writes=[f"{self.work}:/copy"]), command)
+        # When the host runs out of memory, the kernel should end a copy rather than the stream of another source.
+        self.launch((*confine(USER, root=root, writes=[f"{self.work}:/copy"]), "OOMScoreAdjust=1000"), command)
 
     def read_log(self):
         """Empty until its program has started."""

@@ -138,6 +138,11 @@ def quote(text):
     return f"“{' '.join(str(text).split())[:200].rstrip('.')}”"
 
 
+def quote_error(error):
+    """Quotes an exception of any type. The text of some, such as KeyError, means nothing without the type."""
+    return quote(error if isinstance(error, (BackupError, OSError)) else repr(error))
+
+
 def is_running(unit):
     return run("systemctl", "show", "--value", "-p", "ActiveState", unit).strip() not in ("inactive", "failed")
 

@@ -11,7 +11,7 @@ from datetime import datetime, timezone
 
 from pg_primary import Session
 from pg_series import BARMAN_USER, TOOLS
-from pg_wal import format_lsn, is_compressed, is_last_record, parse_history, read_file
+from pg_wal import format_lsn, is_compressed, is_last_record, parse_history
 from sandbox import confine, run_confined
 from scratch import Scratch, find_software
 from store import DAY, BackupError, format_flag, is_running, locked, quote, require_room, run, wait_for
@@ -93,7 +93,7 @@ class Copy(Scratch):
             (wal / f"{self.archive.timeline:08X}.history").write_bytes(self.archive.history)
         # Before the copy, as the stream keeps writing. pg_receivewal fills a new segment with zeros.
         last = self.backup.segments[-1]
-        content = self.archive.use(last, read_file) or b""
+        content = self.archive.read_segment(last)
         is_read = len(content) == self.archive.segment_bytes
         self.received = self.archive.find_start(last) + (len(content.rstrip(b"\0")) if is_read else 1 << 20)
         for name in self.backup.segments:
@@ -147,7 +147,7 @@ class Copy(Scratch):
         end = self.read_end()
         name = self.archive.name_segment(end)
         start = self.archive.find_start(name)
-        segment = self.archive.use(name, read_file) or b""
+        segment = self.archive.read_segment(name)
         if end >= self.received or is_last_record(segment, end - start, self.received - start):
             return
         commit = self.read_last_commit()

@@ -3,6 +3,7 @@
 import time
 from contextlib import closing
 
+from pg_wal import require_segment_size
 from store import BackupError, quote
 
 # The name of our role, and of our replication slot.
@@ -105,7 +106,9 @@ def connect(source, database="postgres", **parameters):
 
 def describe_server(primary):
     """What tells one series from the next, and what a copy needs to start."""
-    return primary.value(SERVER)
+    server = primary.value(SERVER)
+    require_segment_size(server["segmentBytes"])
+    return server
 
 
 def describe_stream(source, series):

@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
-from pg_wal import PAGE_BYTES, Archive, parse_lsn
+from pg_wal import PAGE_BYTES, TEXT_BYTES_MAX, Archive, parse_lsn, read_file
 from sandbox import confine, run_confined
-from store import LOCKS, VOLUME, BackupError, format_flag, format_time, merge_windows, read_json, write_json
+from store import VOLUME, BackupError, format_flag, format_time, merge_windows, read_json, write_json
 
 TOOLS = Path("/usr/lib/postgresql/17/bin")
 BARMAN_USER = "barman"
@@ -26,6 +26,8 @@ class Series:
     def __init__(self, source, number):
         self.source, self.number, self.name = source, number, f"{source.name}-{number}"
         self.directory = VOLUME / "barman" / self.name
+        # A server can fill each directory that Barman may write to, so its locks are on the volume too.
+        self.locks = VOLUME / "locks" / self.name
         self.home = source.home / "series" / str(number)
         # What the stream found when it last connected: see `describe_server`.
         self.server = read_json(self.home / "server.json")
@@ -38,14 +40,13 @@ class Series:
 
         pg_basebackup writes to any path that the server names, and all sources share the user barman.
         """
-        locks = LOCKS / f"{self.name}.barman"
-        LOCKS.mkdir(mode=0o700, exist_ok=True)
-        for directory in (self.directory, locks):
+        self.locks.parent.mkdir(mode=0o700, exist_ok=True)
+        for directory in (self.directory, self.locks):
             directory.mkdir(exist_ok=True)
             shutil.chown(directory, BARMAN_USER, BARMAN_USER)
         reads = (self.home / "barman.conf", self.source.locate_secret("pgpass"))
         # Barman also prints its errors, so its shared log file is not needed.
-        writes = (self.directory, f"{locks}:/run/keybuzz-barman", "/dev/null:/var/log/barman/barman.log")
+        writes = (self.directory, f"{self.locks}:/run/keybuzz-barman", "/dev/null:/var/log/barman/barman.log")
         return confine(BARMAN_USER, reads=reads, writes=writes, peers=self.source.addresses)
 
     def command(self, verb, *arguments):
@@ -80,7 +81,7 @@ class Series:
     def list_infos(self):
         """Yields the ID and Barman's record of each backup, finished or not."""
         for path in sorted(self.directory.glob("meta/*-backup.info")):
-            lines = path.read_text().splitlines()
+            lines = read_file(path, TEXT_BYTES_MAX).decode().splitlines()
             yield path.name.split("-")[0], dict(line.split("=", 1) for line in lines if "=" in line)
 
     def list_backups(self):

@@ -5,7 +5,7 @@ import time
 
 from pg_primary import ROLE, build_conninfo, connect, describe_server, describe_stream
 from pg_series import TOOLS, Series, find_current
-from pg_wal import PAGE_BYTES, parse_history, parse_lsn, read_file
+from pg_wal import PAGE_BYTES, parse_history, parse_lsn
 from sandbox import build_attached
 from store import VOLUME, BackupError, locked, wait_for, write_file, write_json
 
@@ -48,7 +48,7 @@ def has_same_end(source, archive):
     """False if the primary was set back, as by a disk's snapshot. The stream would overwrite the writes since then."""
     from psycopg2.extras import PhysicalReplicationConnection
 
-    received = (archive.use(archive.newest, read_file) or b"").rstrip(b"\0")
+    received = archive.read_segment(archive.newest).rstrip(b"\0")
     if not received:
         return True
     offset = (len(received) - 1) // PAGE_BYTES * PAGE_BYTES

@@ -42,18 +42,20 @@ def apply_retention(source):
         for series in list_series(source)[:-1]:
             if not series.list_backups() and series.confirmed["at"] < time.time() - KEPT_DAYS * DAY:
                 shutil.rmtree(series.directory, ignore_errors=True)
+                shutil.rmtree(series.locks, ignore_errors=True)
                 shutil.rmtree(series.home)
 
 
 def scrub(series):
     """Reads some segments, all in turn, as the restore test only replays a day. A damaged one becomes a gap."""
     paths = sorted(path for path in series.directory.glob("wals/*/*") if SEGMENT_NAME.fullmatch(path.name))
+    size = series.server["segmentBytes"]
     last = read_json(series.home / "scrubbed.json") or ""
     due = sorted(paths, key=lambda path: path.name <= last)[:SCRUBBED_SEGMENTS]
     for path in due:
         # The first base backup of a series deletes the segments before it.
         with suppress(FileNotFoundError):
-            if len(read_file(path)) != series.server["segmentBytes"]:
+            if len(read_file(path, size)) != size:
                 path.rename(path.with_suffix(".damaged"))
     if due:
         write_json(series.home / "scrubbed.json", due[-1].name)

@@ -8,9 +8,24 @@ import re
 import zlib
 from contextlib import suppress
 
+from store import BackupError, quote
+
 SEGMENT_NAME = re.compile(r"[0-9A-F]{24}")
 PAGE_BYTES = 8192
 PAGE_HEADER_BYTES, FIRST_PAGE_HEADER_BYTES = 24, 40
+
+# PostgreSQL allows each power of two from 1 MB to 1 GB.
+SEGMENT_SIZES = [1 << power for power in range(20, 31)]
+
+# The limit for a timeline's history, which grows by one line with each failover, and for Barman's record of a backup.
+TEXT_BYTES_MAX = 1 << 20
+
+
+def require_segment_size(size):
+    """Raises BackupError for a size that no real server reports. The size limits how much of a file we unpack."""
+    if size not in SEGMENT_SIZES:
+        reason = f"The server reports {quote(size)} as the size of its WAL segments, which PostgreSQL doesn't allow."
+        raise BackupError(reason, "Check whether the server has been hacked: see docs/incidents/break-in.md.")
 
 
 def parse_lsn(text):
@@ -32,12 +47,14 @@ def is_compressed(path):
         return file.read(2) == b"\x1f\x8b"
 
 
-def read_file(path):
-    """Returns nothing for a damaged file."""
+def read_file(path, limit):
+    """Returns the unpacked content, or nothing for a damaged file. A file with more than `limit` bytes is damaged."""
     try:
-        return gzip.decompress(path.read_bytes()) if is_compressed(path) else path.read_bytes()
+        with (gzip.open if is_compressed(path) else open)(path, "rb") as file:
+            content = file.read(limit + 1)
     except (gzip.BadGzipFile, EOFError, zlib.error):
         return b""
+    return content if len(content) <= limit else b""
 
 
 def is_last_record(segment, offset, received):
@@ -61,6 +78,7 @@ class Archive:
     """
 
     def __init__(self, directory, segment_bytes, confirmed=""):
+        require_segment_size(segment_bytes)
         self.directory, self.segment_bytes = directory, segment_bytes
         # In the order in which files move, so that none is missed on its way.
         patterns = ("streaming/*", "streaming/*", "wals/*/*")
@@ -68,7 +86,7 @@ class Archive:
         names = {name.removesuffix(".partial") for name in self.files} | {confirmed}
         self.newest = max(filter(SEGMENT_NAME.fullmatch, names), default=None)
         self.timeline = int(self.newest[:8], 16) if self.newest else 0
-        self.history = self.use(f"{self.timeline:08X}.history", read_file) or b""
+        self.history = self.use(f"{self.timeline:08X}.history", lambda path: read_file(path, TEXT_BYTES_MAX)) or b""
         self.forks = parse_history(self.history.decode(errors="replace"))
 
     def use(self, name, action):
@@ -77,6 +95,10 @@ class Archive:
             with suppress(FileNotFoundError):
                 return action(self.directory / place)
         return None
+
+    def read_segment(self, name):
+        """Returns the unpacked segment, or nothing if it is missing or damaged."""
+        return self.use(name, lambda path: read_file(path, self.segment_bytes)) or b""
 
     def find_start(self, name):
         return (int(name[8:16], 16) << 32) + int(name[16:], 16) * self.segment_bytes
