@@ -75,6 +75,7 @@ recorded_unit() {
 }
 
 # backup_unit <more lines>...
+# shellcheck disable=SC2120 # program.sh passes the lines.
 backup_unit() { recorded_unit backup 'Back up %i' "$@"; }
 
 # timer_unit <calendar event>
