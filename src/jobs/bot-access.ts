@@ -57,3 +57,14 @@ export async function hasOpenUser(redis: Redis, prefix: string): Promise<boolean
   }
   return false;
 }
+
+/**
+ * Whether Redis runs on this machine and has a TCP port without TLS. Any user may listen on such a port once it is free.
+ * Throws ExternalError.
+ */
+export async function hasLocalPort(redis: Redis): Promise<boolean> {
+  const [, port] = await withRedisErrors(redis.config('GET', 'port'));
+  // A Unix socket has neither address.
+  const { localAddress, remoteAddress } = redis.stream;
+  return port !== '0' && localAddress === remoteAddress;
+}

@@ -1,21 +1,12 @@
 import { hostname, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Redis } from 'ioredis';
 import { openConfiguredPolicy } from '../commands/open.ts';
 import { tryStat } from '../config/environment.ts';
 import type { SharedConfig } from '../config/index.ts';
 import { SETTINGS_FILES } from '../config/installation.ts';
 import { ExternalError } from '../core/errors.ts';
-import { hasOpenUser, listBots } from '../jobs/bot-access.ts';
-import { openRedis, withRedisErrors } from '../jobs/store/redis.ts';
-
-/** Whether Redis runs on this machine and has a TCP port without TLS. Any user may listen on such a port once it is free. */
-async function hasLocalPort(redis: Redis): Promise<boolean> {
-  const [, port] = await withRedisErrors(redis.config('GET', 'port'));
-  // A Unix socket has neither address.
-  const { localAddress, remoteAddress } = redis.stream;
-  return port !== '0' && localAddress === remoteAddress;
-}
+import { hasLocalPort, hasOpenUser, listBots } from '../jobs/bot-access.ts';
+import { openRedis } from '../jobs/store/redis.ts';
 
 async function findProcessGaps({ redis: endpoint, redisPrefix }: SharedConfig): Promise<string[]> {
   const redis = openRedis(endpoint);

@@ -13,7 +13,7 @@ import { quote } from '../core/quote.ts';
 import { BOT_USER } from '../jobs/store/bot-user.ts';
 import type { Setup } from './context.ts';
 import { createFile, PRIVATE, readText, saveFile } from './files.ts';
-import { createOwnRedisUrl, parseOwnRedisUrl } from './own-redis-url.ts';
+import { createOwnRedisUrl, parseOwnRedisUrl } from './redis/url.ts';
 
 export const DEFAULT_PATHS = {
   KEYBUZZ_INVENTORY: `${SETTINGS_DIRECTORY}/inventory/servers.tsv`,
