@@ -5,7 +5,7 @@ import { listNeeds, runShell } from '../shell.ts';
 /** Runs the lines of Python with an empty directory as `home`, and returns their facts. */
 async function runPython(lines: string): Promise<Record<string, string>> {
   const PROGRAM = `import gzip, json, pathlib, tempfile, tracemalloc
-import commands, off_site, pg_wal, store
+import commands, off_site, pg_wal, scratch, store
 from script import fact
 def put(path, content=b""):
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -35,6 +35,17 @@ fact("sizes", [len(archive.history), len(archive.read_segment(bomb)), len(archiv
 fact("megabytes", tracemalloc.get_traced_memory()[1] >> 20)`);
     expect(facts.sizes).toBe('[0, 0, 1048576]');
     expect(Number(facts.megabytes)).toBeLessThan(10);
+  });
+
+  it('are refused if a scratch copy writes a huge log', async () => {
+    const facts = await runPython(`put(home / "log", b"ready")
+fact("small", scratch.read_output(home / "log"))
+__import__("os").truncate(home / "log", 1 << 40)
+try:
+    scratch.read_output(home / "log")
+except store.BackupError as error:
+    fact("reason", error.reason)`);
+    expect(facts).toEqual({ small: 'ready', reason: 'The scratch copy has written more than 128 MB to log.' });
   });
 
   it.each([0, -1, 2 ** 31])('are not read if the server claims segments of %d bytes', async (size) => {

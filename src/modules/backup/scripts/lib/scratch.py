@@ -4,6 +4,7 @@ That software comes from a host that may have been hacked, so it gets no network
 """
 
 import json
+import os
 import shutil
 import time
 from contextlib import suppress
@@ -18,6 +19,9 @@ RSYNC_PORT = 8873
 # The owner of the repositories to which the sources push.
 RECEIVER = "restic-rest-server"
 
+# The limit for a file that a copy writes and that we read into memory, such as its log.
+OUTPUT_MEGABYTES_MAX = 128
+
 MOUNT_POINTS = ("copy", "dev", "proc", "run", "sys")
 
 # PostgreSQL takes SIGINT for a fast shutdown, which still writes a checkpoint.
@@ -31,6 +35,18 @@ secrets file = /rsync.secrets
 hosts allow = {addresses}
 reverse lookup = no
 """
+
+
+def read_output(path):
+    """Returns the text of a file that a copy has written. Raises BackupError if the file is too large to be genuine."""
+    limit = OUTPUT_MEGABYTES_MAX << 20
+    with path.open("rb") as file:
+        # Python would reserve the whole limit for each read, and callers poll.
+        content = file.read(min(os.fstat(file.fileno()).st_size, limit + 1))
+    if len(content) > limit:
+        reason = f"The scratch copy has written more than {OUTPUT_MEGABYTES_MAX} MB to {path.name}."
+        raise BackupError(reason, "Check whether its source has been hacked: see docs/incidents/break-in.md.")
+    return content.decode(errors="replace")
 
 
 def read_pushed(repository, key_file, *arguments, target=None, limits=()):
@@ -103,7 +119,7 @@ class Scratch:
 
     def read_log(self):
         """Empty until its program has started."""
-        return self.log.read_text(errors="replace") if self.log.exists() else ""
+        return read_output(self.log) if self.log.exists() else ""
 
     def read_pid(self):
         return run("systemctl", "show", "--value", "-p", "MainPID", self.unit).strip()

@@ -13,7 +13,7 @@ from pg_primary import Session
 from pg_series import BARMAN_USER, TOOLS
 from pg_wal import format_lsn, is_compressed, is_last_record, parse_history
 from sandbox import confine, run_confined
-from scratch import Scratch, find_software
+from scratch import Scratch, find_software, read_output
 from store import DAY, BackupError, format_flag, is_running, locked, quote, require_room, run, wait_for
 
 SETTINGS = {
@@ -115,7 +115,7 @@ class Copy(Scratch):
     def is_open(self):
         """The last line of that file is the server's state."""
         with suppress(FileNotFoundError):
-            return (self.data / "postmaster.pid").read_text().split()[-1:] == ["ready"]
+            return read_output(self.data / "postmaster.pid").split()[-1:] == ["ready"]
         return False
 
     def explain_stop(self):
