@@ -18,7 +18,7 @@ import { formatAge } from '../core/text.ts';
 import { requireEmptyRedis, restoreState } from '../jobs/restore-state.ts';
 import { OWN_STATE } from '../modules/backup/sources.ts';
 import { runProgram } from '../process/program.ts';
-import { repairRedis } from '../setup/redis/index.ts';
+import { repairRedis } from '../setup/redis.ts';
 import { repairSettings, saveSettings } from '../setup/settings.ts';
 import { systemctl, UNITS } from '../setup/units.ts';
 import { findUser, repairUsers, RESTORE_USER } from '../setup/users.ts';

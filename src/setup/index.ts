@@ -8,7 +8,7 @@ import { diagnose } from './doctor.ts';
 import { repairHosts } from './hosts.ts';
 import { findInventoryFile, repairInventory } from './inventory.ts';
 import { repairPolicy, repairSlackIds } from './people.ts';
-import { repairRedis, warnOfDebianRedis } from './redis/index.ts';
+import { repairRedis, warnOfDebianRedis } from './redis.ts';
 import { repairServices, requireValidSettings } from './services.ts';
 import { findPath, repairSettings, warnOfIgnoredSettings } from './settings.ts';
 import { hasSlack, readGivenToken, repairChannel, repairHetzner, repairSlack } from './tokens.ts';

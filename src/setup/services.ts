@@ -10,10 +10,9 @@ import { BOT_USER } from '../jobs/store/bot-user.ts';
 import { runProgram } from '../process/program.ts';
 import type { Setup } from './context.ts';
 import { readText } from './files.ts';
-import { repairBotLimits, repairWorkerLimits } from './limits.ts';
 import { findPath } from './settings.ts';
 import { hasSlack } from './tokens.ts';
-import { failedToStart, readUnit, repairUnit, systemctl, UNITS } from './units.ts';
+import { failedToStart, readUnit, repairBotLimits, repairUnit, repairWorkerLimits, systemctl, UNITS } from './units.ts';
 import { WORKER_USER } from './users.ts';
 
 const START_MS = 60_000;

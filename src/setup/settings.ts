@@ -8,12 +8,12 @@ import {
   SETTINGS_DIRECTORY,
   SETTINGS_FILES,
 } from '../config/installation.ts';
+import { createOwnRedisUrl, parseOwnRedisUrl } from '../config/own-redis-url.ts';
 import { BotVariables, DEFAULT_CREDENTIALS, SharedVariables, WorkerVariables } from '../config/variables.ts';
 import { quote } from '../core/quote.ts';
 import { BOT_USER } from '../jobs/store/bot-user.ts';
 import type { Setup } from './context.ts';
 import { createFile, PRIVATE, readText, saveFile } from './files.ts';
-import { createOwnRedisUrl, parseOwnRedisUrl } from './redis/url.ts';
 
 export const DEFAULT_PATHS = {
   KEYBUZZ_INVENTORY: `${SETTINGS_DIRECTORY}/inventory/servers.tsv`,

@@ -1,14 +1,14 @@
 // In version 1.0.0, KeyBuzz's own Redis had a TCP port. This file moves such an installation to the Unix socket.
 
 import { existsSync } from 'node:fs';
-import { readSettingsFile, SETTINGS_FILES } from '../../config/installation.ts';
-import { ConfigError } from '../../core/errors.ts';
-import { BOT_USER } from '../../jobs/store/bot-user.ts';
-import type { Setup } from '../context.ts';
-import { PUBLIC, readText, updateFile } from '../files.ts';
-import { createOwnRedisUrl, OWN_SOCKET, parseOwnRedisUrl } from './url.ts';
-import { saveSettings } from '../settings.ts';
-import { systemctl, UNITS } from '../units.ts';
+import { readSettingsFile, SETTINGS_FILES } from '../config/installation.ts';
+import { createOwnRedisUrl, OWN_SOCKET, parseOwnRedisUrl } from '../config/own-redis-url.ts';
+import { ConfigError } from '../core/errors.ts';
+import { BOT_USER } from '../jobs/store/bot-user.ts';
+import type { Setup } from './context.ts';
+import { PUBLIC, readText, updateFile } from './files.ts';
+import { saveSettings } from './settings.ts';
+import { systemctl, UNITS } from './units.ts';
 
 const OLD_PORT = 'bind 127.0.0.1\nport 6390\n';
 

@@ -1,16 +1,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readSettings, readSettingsFile, SETTINGS_DIRECTORY, SETTINGS_FILES } from '../../config/installation.ts';
-import { parseRedisUrl } from '../../config/redis-url.ts';
-import { ConfigError } from '../../core/errors.ts';
-import { sha256 } from '../../core/hash.ts';
-import { BOT_USER, listBotRules } from '../../jobs/store/bot-user.ts';
-import type { Setup } from '../context.ts';
-import { GENERATED_DIRECTORY, PUBLIC, readText, saveFile, updateFile } from '../files.ts';
-import { parseOwnRedisUrl } from './url.ts';
-import { closeOldPort, moveToSocket, NO_PORT } from './upgrade.ts';
-import { readUnit, repairUnit, UNITS } from '../units.ts';
-import { WORKER_ONLY } from '../users.ts';
+import { readSettings, readSettingsFile, SETTINGS_DIRECTORY, SETTINGS_FILES } from '../config/installation.ts';
+import { parseOwnRedisUrl } from '../config/own-redis-url.ts';
+import { parseRedisUrl } from '../config/redis-url.ts';
+import { ConfigError } from '../core/errors.ts';
+import { sha256 } from '../core/hash.ts';
+import { BOT_USER, listBotRules } from '../jobs/store/bot-user.ts';
+import type { Setup } from './context.ts';
+import { GENERATED_DIRECTORY, PUBLIC, readText, saveFile, updateFile } from './files.ts';
+import { closeOldPort, moveToSocket, NO_PORT } from './redis-upgrade.ts';
+import { readUnit, repairUnit, UNITS } from './units.ts';
+import { WORKER_ONLY } from './users.ts';
 
 const REDIS_FILE = join(SETTINGS_DIRECTORY, 'redis.conf');
 const REDIS_USERS_FILE = join(GENERATED_DIRECTORY, 'redis-users.conf');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { closeOldPort } from '../../../src/setup/redis/upgrade.ts';
+import { closeOldPort } from '../../src/setup/redis-upgrade.ts';
 
 const OLD = 'include users.conf\nbind 127.0.0.1\nport 6390\nappendonly yes\n';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { parseRedisUrl, type RedisEndpoint } from '../../config/redis-url.ts';
-import { ConfigError } from '../../core/errors.ts';
+import { parseRedisUrl, type RedisEndpoint } from './redis-url.ts';
+import { ConfigError } from '../core/errors.ts';
 
 /** Where keybuzz-redis.service listens. */
 export const OWN_SOCKET = '/run/keybuzz-redis/redis.sock';
