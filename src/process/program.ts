@@ -19,6 +19,17 @@ export interface ProgramOptions {
   user?: { uid: number; gid: number } | undefined;
 }
 
+/**
+ * Shortens a program's error output to one line, and removes the logins from its URLs. Some programs name the cause
+ * first and end with a stack trace or a summary, and others name it last. So both ends are kept.
+ */
+function quoteFailure(stderr: string): string {
+  const lines = stderr.trim().split('\n');
+  const ends = lines.length === 1 ? lines : [lines[0], lines.at(-1)?.trim()];
+  const words = /Fatal: (.*)/.exec(stderr)?.[1] ?? ends.join(' … ');
+  return words.replace(/\/\/\S*@/g, '//');
+}
+
 /** Runs a program on this machine, and returns its output. Throws ExternalError with its own words. */
 export async function runProgram(program: string, args: string[], options: ProgramOptions = {}): Promise<string> {
   const { variables, input, outputFile, timeoutMs: timeout, user } = options;
@@ -40,6 +51,5 @@ export async function runProgram(program: string, args: string[], options: Progr
   const output = outputFile === undefined ? text(child.stdout) : save(outputFile);
   const [stdout, stderr] = await Promise.all([output, text(child.stderr), once(child, 'close')]);
   if (child.exitCode === 0) return stdout ?? '';
-  const words = /Fatal: (.*)/.exec(stderr)?.[1] ?? stderr.trim().split('\n').at(-1);
-  throw fail(child.killed ? 'timed out' : `failed: “${words?.replace(/\/\/\S*@/g, '//')}”`);
+  throw fail(child.killed ? 'timed out' : `failed: “${quoteFailure(stderr)}”`);
 }
