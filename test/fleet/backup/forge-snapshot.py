@@ -1,7 +1,7 @@
 """Pushes a snapshot that `restic backup` would never make, as a hacked source can with its key.
 
 Arguments: the snapshot's tag, a directory of the host that will restore it, and the only folder in the snapshot.
-restic's variables name the repository.
+Further arguments name links to /dev/null that the folder also gets. restic's variables name the repository.
 The folder has two entries named `zz`: a link to that directory, and a folder that contains the link `marker`.
 The format is in restic.readthedocs.io, "References".
 """
@@ -16,7 +16,7 @@ from base64 import b64decode
 from datetime import datetime, timezone
 from pathlib import Path
 
-tag, victim, path = sys.argv[1:]
+tag, victim, path, *names = sys.argv[1:]
 repository = Path(tempfile.mkdtemp())
 
 
@@ -57,8 +57,7 @@ def link(name, target):
 
 run("restic", "-r", repository, "init", "--repository-version", "1")
 keys = json.loads(run("restic", "-r", repository, "--quiet", "cat", "masterkey"))
-# With an entry named `config`, the folder passes for a restic repository.
-entries = [link("config", "/dev/null"), link("zz", victim), folder("zz", link("marker", "/hacked"))]
+entries = [link(name, "/dev/null") for name in names] + [link("zz", victim), folder("zz", link("marker", "/hacked"))]
 for name in reversed(path.split("/")):
     entries = [folder(name, *entries)]
 root = store_tree(*entries)

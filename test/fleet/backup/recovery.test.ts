@@ -141,7 +141,10 @@ describe('after a loss', () => {
   it("a forged off-site copy can't make `restore keybuzz` write to install-01 as root", async () => {
     const tag = `keybuzz=${encodeURIComponent(JSON.stringify({ at: 4_000_000_000, identity: 'forged' }))}`;
     const offSiteLogin = sheet.slice(sheet.indexOf('[off-site]')).split('\n').slice(1).join(' ');
-    await sh(real, STORE, `export ${offSiteLogin}\n${forgeSnapshot(tag, '/root', 'pushed/keybuzz')}`);
+    // `config` makes the folder pass for a restic repository. tar only complains about the attack itself if a new
+    // folder happens to reuse a link's inode. It always complains about the long name, which shows that it got the archive.
+    const names = ['config', 'long'.repeat(64)];
+    await sh(real, STORE, `export ${offSiteLogin}\n${forgeSnapshot(tag, '/root', 'pushed/keybuzz', names)}`);
     // The backup host forces the use of the off-site copy by refusing the login.
     const output = await real.asRoot(
       `systemctl stop keybuzz-worker keybuzz-bot; sed -i '/^REDIS_URL/s|$|?db=9|' /etc/keybuzz/keybuzz.env
@@ -151,7 +154,7 @@ sed -i 's|?db=9$||' /etc/keybuzz/keybuzz.env; systemctl start keybuzz-worker key
     );
     await sh(real, OFF_SITE_STORE, 'cd /srv/far/copy/snapshots; rm "$(ls -t | head -n 1)"');
     expect(await real.asRoot('find /root -name marker')).toBe('');
-    expect(output).toMatch(/from the off-site copy\ntar failed/);
+    expect(output).toMatch(/from the off-site copy\ntar failed: .*File name too long/);
   });
 
   itLong('a deploy makes all checks pass again', async () => {

@@ -22,10 +22,13 @@ with contextlib.suppress(store.BackupError):
     copy.start("/start")
 store.wait_for(60, lambda: not store.is_running(copy.unit))`;
 
-/** A shell command that pushes a snapshot whose restore creates the link `marker` in the directory `victim`. */
-export function forgeSnapshot(tag: string, victim: string, folder = 'software/root'): string {
+/**
+ * A shell command that pushes a snapshot whose restore creates the link `marker` in the directory `victim`.
+ * The snapshot has one folder, which also gets an entry for each of `names`.
+ */
+export function forgeSnapshot(tag: string, victim: string, folder = 'software/root', names: string[] = []): string {
   const program = readFileSync(join(import.meta.dirname, 'forge-snapshot.py'), 'utf8');
-  return `python3 - ${tag} ${victim} ${folder} <<'END'\n${program}\nEND`;
+  return `python3 - ${tag} ${victim} ${folder} ${names.join(' ')} <<'END'\n${program}\nEND`;
 }
 
 /**
