@@ -1,5 +1,5 @@
 import { openCommands } from '../commands/open.ts';
-import { watchCodes } from '../commands/policy/watch.ts';
+import { watchCodes, watchPolicyVersions } from '../commands/policy/watch.ts';
 import { answerRequest } from '../commands/remote.ts';
 import type { CommandConfig } from '../config/index.ts';
 import { serveRequests } from '../jobs/store/command-channel.ts';
@@ -12,8 +12,9 @@ export async function serveCommands(config: CommandConfig, log: Log): Promise<St
   const channel = { endpoint: config.redis, prefix: config.redisPrefix, warn };
   const stop = serveRequests(channel, (request) => answerRequest(execute, log, request));
   const unwatch = watchCodes(engine, policy, { warn, everyMs: config.sweepMs });
+  const stopAuditing = watchPolicyVersions(engine, policy, warn);
   return async () => {
-    await Promise.all([stop(), unwatch()]);
+    await Promise.all([stop(), unwatch(), stopAuditing()]);
     await engine.close();
   };
 }

@@ -5,9 +5,16 @@ import { readCall, type Call } from './grammar/call.ts';
 import { format } from './grammar/format.ts';
 import type { Parsed } from './grammar/parse.ts';
 import { assistantOf, authoriseAssistant } from './policy/assistants.ts';
-import type { Caller, ExecuteDeps, Identity, RequestContext } from './policy/request-context.ts';
+import {
+  isForEveryone,
+  type Caller,
+  type ExecuteDeps,
+  type Identity,
+  type RequestContext,
+} from './policy/request-context.ts';
 import { personOfLogin, personOfSlack, type Actor } from './policy/rules.ts';
 import type { Policy } from './policy/schema.ts';
+import { auditPolicy } from './policy/watch.ts';
 import { resolveAndRun } from './resolver/index.ts';
 import { mayUse, mayUseOrRead } from './verbs/help.ts';
 import { buildGrammar } from './verbs/index.ts';
@@ -34,6 +41,8 @@ function hideOutput(context: RequestContext, reply: Reply): Reply {
 /** Authorises and executes a valid command. Refusals go into the audit log. */
 async function runCommand(context: CommandContext, { verb, values }: Parsed<Verb>): Promise<Reply> {
   const command = format(verb, values);
+  // A policy that is only in force for one command must leave a trace, too. `help` has to work without Redis.
+  if (!isForEveryone(verb)) await auditPolicy(context.engine, context.policy);
   try {
     authoriseAssistant(context.actor, verb, values);
     const permitted = await verb.prepare(context, values, command);

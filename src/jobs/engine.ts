@@ -15,6 +15,7 @@ import {
 } from './approvals/decisions.ts';
 import { type Totp, openTotp } from './approvals/totp.ts';
 import { readManagement } from './audit/management.ts';
+import { recordPolicy, type PolicyVersion } from './audit/policy-history.ts';
 import { type AuditRecord, recordEntry } from './audit/record.ts';
 import { type Audit, openAudit } from './audit/search.ts';
 import { withLease } from './locks/lease.ts';
@@ -67,6 +68,8 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   audit: Audit;
   /** Adds an entry to the audit log, once per interaction. */
   record(entry: AuditRecord, interaction: string): Promise<void>;
+  /** Enters a policy into the audit log, unless it is the policy that was entered last. */
+  recordPolicy(version: PolicyVersion): Promise<void>;
   totp: Totp;
   /** Tells the terminal that shows this code who typed it; false if there is none. */
   sendHello(code: string, hello: Hello): Promise<boolean>;
@@ -273,7 +276,7 @@ function skipUnreadable(error: unknown, warn: EngineOptions['warn']): void {
 function decisionMethods(
   { store, queues }: Base,
   warn: EngineOptions['warn'],
-): Pick<Engine, 'approve' | 'reject' | 'cancel' | 'resume' | 'abandon' | 'review' | 'record'> {
+): Pick<Engine, 'approve' | 'reject' | 'cancel' | 'resume' | 'abandon' | 'review' | 'record' | 'recordPolicy'> {
   const idempotency = openIdempotencyKeys(store);
   async function decide(decision: Decision, propose: (state: RunState) => EventBody | undefined): Promise<RunState> {
     const log = openLog(store, checkRunId(decision.runId));
@@ -300,6 +303,7 @@ function decisionMethods(
     abandon: (decision) => decide(decision, (state) => abandonEvent(state, decision)),
     review: (decision) => decide(decision, (state) => reviewEvent(state, decision)),
     record: (entry, interaction) => recordEntry(store, entry, interaction),
+    recordPolicy: (version) => recordPolicy(store, version),
   };
 }
 

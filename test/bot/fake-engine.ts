@@ -186,6 +186,7 @@ export function createFakeEngine(): FakeEngine {
     unreviewed: unused,
     totp: { check: unused, enroll: unused, confirm: unused, forget: unused, listLocked: unused },
     record: () => Promise.resolve(),
+    recordPolicy: () => Promise.resolve(),
     audit: { entries: unused, lines: unused, verify: unused },
     frozen: () => Promise.resolve(undefined),
     freeze: unused,

@@ -201,6 +201,7 @@ export function fakeEngine(): FakeEngine {
       listLocked: unused,
     },
     record: () => Promise.resolve(),
+    recordPolicy: () => Promise.resolve(),
     audit: {
       entries: () => Promise.resolve({ entries: [], more: 0 }),
       lines: () => Promise.resolve({ lines: [], isCut: false }),

@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { ConfigError } from '../../core/errors.ts';
+import { sha256 } from '../../core/hash.ts';
 import { visibleText } from '../../core/visible-text.ts';
 import { parsePolicy, type KnownNames, type Policy } from './schema.ts';
 
@@ -39,9 +40,9 @@ export function openPolicy(file: string, known: KnownNames): PolicyFile {
     try {
       const stamp = readStamp(file);
       if (stamp === seen) return undefined;
-      const text = visibleText(readFileSync(file));
+      const bytes = readFileSync(file);
       seen = stamp;
-      const policy = parsePolicy(text, file, known);
+      const policy = { ...parsePolicy(visibleText(bytes), file, known), fileHash: sha256(bytes) };
       lastError = undefined;
       return policy;
     } catch (error) {

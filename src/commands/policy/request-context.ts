@@ -8,6 +8,7 @@ import {
   explainGrant,
   mayBreakGlass,
   mayResetTotp,
+  mayRun,
   mayRunAll,
   refusal,
   type Actor,
@@ -15,7 +16,7 @@ import {
   type AccessRequest,
 } from './rules.ts';
 import { listRequests, mayApproveRun, maySeeRun } from './run-rights.ts';
-import type { Policy } from './schema.ts';
+import type { Policy, PolicyVerb } from './schema.ts';
 
 /** Who gives a command: a Slack user, a login user at the terminal, or that user's assistant. */
 export type Identity =
@@ -75,6 +76,32 @@ export function authorise(context: RequestContext, requests: readonly AccessRequ
   const { policy, actor } = context;
   refuseUnless(mayRunAll(policy, actor, requests), context, what);
   return { what, because: [...new Set(requests.map((request) => explainGrant(policy, actor, request)))].join('; ') };
+}
+
+/** The fields of a command that name it in policy.yaml. */
+interface NamedInPolicy {
+  policy: readonly PolicyVerb[];
+  readsAs?: string;
+}
+
+/** True for a command that needs no entry in the policy, such as `help`. */
+export function isForEveryone({ policy }: NamedInPolicy): boolean {
+  return policy.some(({ grantedBy }) => grantedBy === 'everyone');
+}
+
+/**
+ * Throws RefusedError if the actor is not in the policy and the command needs an entry. Other checks need the plan,
+ * but planning reads the inventory and the settings, and its errors would tell a stranger about them.
+ */
+export function refuseStranger(context: RequestContext, command: NamedInPolicy, what: string): void {
+  const { policy, actor } = context;
+  if (actor.isMapped || isForEveryone(command)) return;
+  const verbs = [
+    ...command.policy.map(({ name }) => name),
+    ...(command.readsAs === undefined ? [] : [command.readsAs]),
+  ];
+  if (verbs.some((verb) => mayRun(policy, actor, { verb, module: undefined, targets: [] }).isAllowed)) return;
+  throw refusal(actor, what, { isAllowed: false, insteadOf: [] });
 }
 
 /** Throws RefusedError unless the actor may see the plan and progress of this run. */

@@ -123,11 +123,12 @@ function allowedBy(policy: Policy, request: AccessRequest): string[] {
     .flatMap((rule) => rule.who);
 }
 
-/** What a login that isn't in the policy, such as root, may do: enough to see what is going on, but no logs. */
+/** What root may do without an entry in the policy: enough to see what is going on, but no logs. */
 const OPEN_VERBS = ['status', 'services', 'inventory', 'plan', 'runs', 'alerts'];
 
-function isOpenTo({ via, isMapped }: Actor, { verb }: AccessRequest): boolean {
-  return via !== 'slack' && !isMapped && OPEN_VERBS.includes(verb);
+/** Only root's own terminal qualifies. Any other login or assistant without an entry may belong to someone who has left. */
+function isOpenTo({ via, person }: Actor, { verb }: AccessRequest): boolean {
+  return via === 'terminal' && person.id === 'login:root' && OPEN_VERBS.includes(verb);
 }
 
 /** Whether the policy allows it, and if not, who may do it instead. One rule must cover all targets. */
@@ -153,7 +154,7 @@ export function explainGrant(policy: Policy, actor: Actor, request: AccessReques
     const name = rule.who.find((one) => isAmong(actor, [one]));
     if (name !== undefined) return `rule ${index + 1} allows it for ${shownNames(policy, [name]).join('')}`;
   }
-  return isOpenTo(actor, request) ? 'logins outside the policy may see this' : '';
+  return isOpenTo(actor, request) ? 'root may see this without an entry in the policy' : '';
 }
 
 function overrideApplies(override: Override, subject: ApprovalSubject): boolean {

@@ -143,7 +143,10 @@ export const Policy = z.strictObject({
   breakGlass: BreakGlassPolicy.prefault({}),
   totp: TotpPolicy.prefault({}),
 });
-export type Policy = z.infer<typeof Policy>;
+export type Policy = z.infer<typeof Policy> & {
+  /** The SHA-256 of the file, if the policy was read from one. */
+  fileHash?: string;
+};
 
 /** A command as rules and approvals name it: `deploy`, `reboot --hard`. */
 export interface PolicyVerb {

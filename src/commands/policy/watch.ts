@@ -1,3 +1,4 @@
+import { repeat } from '../../core/repeat.ts';
 import { listNames } from '../../core/text.ts';
 import { reportCondition, watchCondition, type ConditionWatch } from '../../jobs/alerts/condition-alerts.ts';
 import { FREEZE_SUBJECT, POLICY_SUBJECT, TOTP_SUBJECT } from '../../jobs/alerts/state.ts';
@@ -47,6 +48,32 @@ export function watchCodes(
     return locked.length === 0 ? '' : `Too many wrong codes for ${names}. Type \`audit\` to see the attempts.`;
   }
   return watchCondition({ alerts, subject: TOTP_SUBJECT, name: 'codes', severity: 'critical', look, everyMs, warn });
+}
+
+/** Enters the policy into the audit log, unless it was entered last. Throws ExternalError when Redis does not answer. */
+export async function auditPolicy(engine: Pick<Engine, 'recordPolicy'>, { fileHash, people }: Policy): Promise<void> {
+  if (fileHash === undefined) return;
+  const accounts = Object.entries(people).flatMap(([id, { logins, slack }]) => [
+    ...logins.map((login) => `login ${login} as ${id}`),
+    ...slack.map((user) => `Slack ID ${user} as ${id}`),
+  ]);
+  await engine.recordPolicy({ hash: fileHash, accounts });
+}
+
+/** Enters each new policy into the audit log within seconds, even if nobody gives a command under it. */
+export function watchPolicyVersions(
+  engine: Pick<Engine, 'recordPolicy'>,
+  policy: () => Policy,
+  warn: ConditionWatch['warn'],
+): Closer {
+  // Without this, two workers with different files would enter them in turn for ever.
+  let entered: string | undefined;
+  async function enterIfNew(): Promise<void> {
+    const current = policy();
+    if (current.fileHash !== entered) await auditPolicy(engine, current);
+    entered = current.fileHash;
+  }
+  return repeat(EVERY_MS, enterIfNew, (error) => warn('could not enter the policy into the audit log', error));
 }
 
 /** Alerts while policy.yaml is invalid. */

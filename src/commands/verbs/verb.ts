@@ -3,7 +3,7 @@ import type { Risk } from '../../modules/contract/plan.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import type { Grammar } from '../grammar/parse.ts';
 import type { Args, Flag, Parameter, Spec, Values } from '../grammar/spec.ts';
-import type { Granted, RequestContext } from '../policy/request-context.ts';
+import { refuseStranger, type Granted, type RequestContext } from '../policy/request-context.ts';
 import type { PolicyVerb } from '../policy/schema.ts';
 
 /** A command that this person may run now. */
@@ -59,13 +59,17 @@ export function verb<P extends Parameters = typeof NONE, F extends Flags = typeo
   definition: Definition<P, F>,
 ): Verb {
   const { name, parameters = NONE, flags = NONE, prepare, ...rest } = definition;
-  return {
+  const descriptor: Verb = {
     policy: [{ name, grantedBy: 'rules', approval: 'never' }],
     ...rest,
     name,
     parameters,
     flags,
-    // The parser gives each parameter and flag the value of its kind.
-    prepare: (context, values, text) => prepare(context, values as Args<P, F>, text),
+    prepare(context, values, text) {
+      refuseStranger(context, descriptor, `use \`${name}\``);
+      // The parser gives each parameter and flag the value of its kind.
+      return prepare(context, values as Args<P, F>, text);
+    },
   };
+  return descriptor;
 }

@@ -9,7 +9,7 @@ import { createKeys } from '../store/keys.ts';
 import { withRedisErrors, requireReplicas } from '../store/redis.ts';
 import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 
-/** Who freezes changes when Redis has lost its data, and for no other reason. */
+/** The author of entries that no command caused: a new policy, and the freeze after Redis has lost its data. */
 export const KEYBUZZ = { id: 'system:keybuzz', name: 'KeyBuzz' };
 
 /** The last event of each run that has ended: shows if its log is cut later. */
@@ -43,6 +43,15 @@ export const AuditLogBody = z.discriminatedUnion('type', [
     command: z.string(),
     /** Why it was refused. */
     reason: z.string(),
+  }),
+  z.object({
+    type: z.literal('policy.accepted'),
+    person: Person,
+    /** The SHA-256 of policy.yaml. */
+    fileHash: z.string(),
+    /** The accounts that the previous policy lacked, and the accounts that only the previous policy had. */
+    added: z.array(z.string()),
+    removed: z.array(z.string()),
   }),
   RunsEnded,
 ]);

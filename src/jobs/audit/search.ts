@@ -51,6 +51,7 @@ const AUDIT_VERBS: Record<Exclude<AuditLogBody, { command: string }>['type'], st
   'lock.dropped': 'unlock',
   'totp.enrolled': 'totp',
   'totp.forgotten': 'totp',
+  'policy.accepted': '',
   'runs.ended': '',
 };
 
@@ -76,6 +77,11 @@ function toAuditEntry(run: string, command: string, { seq, at, body }: RunEvent)
 /** The same for the audit log, except for ends of runs: those are in the runs' own logs. */
 function auditLogEntry({ seq, at, body }: AuditLogEvent): AuditEntry | undefined {
   if (body.type === 'runs.ended') return undefined;
+  if (body.type === 'policy.accepted') {
+    const changes = [...body.added.map((one) => `Added ${one}.`), ...body.removed.map((one) => `Removed ${one}.`)];
+    const about = `policy.yaml ${body.fileHash.slice(0, 12)}`;
+    return { at, run: '', seq, person: body.person, what: body.type, about, text: changes.join(' ') };
+  }
   const about = 'command' in body ? body.command : 'whose' in body ? body.whose.name : describeEntry(body).module;
   return { at, run: '', seq, person: body.person, what: body.type, about, text: 'reason' in body ? body.reason : '' };
 }

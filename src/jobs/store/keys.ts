@@ -48,6 +48,8 @@ export interface Keys {
   lockQueue(lock: string): string;
   /** Stream: what people decided outside of runs, and how runs ended, each entry with the hash of the one before. */
   auditLog: string;
+  /** String: the hash and the accounts of the policy that was last entered into the audit log, as JSON. */
+  policy: string;
   /** Set: `<run> <sequence> <hash> [<expiry>]` of an ended run's newest event, until it is in the audit log. */
   ends: string;
   /** Sorted set of ended runs by when (epoch ms) they are compressed or deleted. */
@@ -138,6 +140,7 @@ export function createKeys(prefix: string): Keys {
     fences: at('fences'),
     lockQueue: (lock) => at('lock', lock, 'queue'),
     auditLog: at('audit'),
+    policy: at('policy'),
     ends: at('ends'),
     retention: at('retention'),
     idempotency: (interaction) => at('idempotency', interaction),

@@ -57,6 +57,6 @@ describe('/keybuzz status', () => {
 
   it('shows only what somebody may see, and refuses people who may see nothing', async () => {
     expect(listTexts((await answerTo('approver2')).blocks)[1]).toBe(':white_check_mark: *Healthy*: Redis');
-    expect((await answerTo('stranger')).text).toContain("can't see the status of the platform");
+    expect((await answerTo('stranger')).text).toContain("can't use status");
   });
 });

@@ -40,7 +40,7 @@ describe('openPolicy', () => {
     ['in Windows-1252', Buffer.from(POLICY, 'latin1')],
     ['pasted from a web page', Buffer.from(POLICY.replaceAll(' ', '\u00A0').replace('U0OLGA', 'U0OLGA\u200B'))],
   ])('reads a file %s', (_how, content) => {
-    const expected = openPolicy(file, known).current();
+    const expected = { ...openPolicy(file, known).current(), fileHash: expect.any(String) };
     writeFileSync(file, content);
     expect(openPolicy(file, known).current()).toEqual(expected);
   });
