@@ -1,24 +1,18 @@
 import { existsSync } from 'node:fs';
 import { loadPartialConfig } from '../config/index.ts';
-import {
-  isPackaged,
-  readOwnEnvironment,
-  readTerminalEnvironment,
-  requirePackage,
-  requireRoot,
-} from '../config/installation.ts';
+import { readOwnEnvironment, readTerminalEnvironment, requirePackage, requireRoot } from '../config/installation.ts';
 import { CommandError, RefusedError } from '../core/errors.ts';
 import { count } from '../core/text.ts';
 import type { Message } from '../presenters/message/message.ts';
 import { runProgram } from '../process/program.ts';
-import { addAssistant } from '../setup/assistant.ts';
+import { addAssistant, removeAssistants } from '../setup/assistant.ts';
 import type { Setup } from '../setup/context.ts';
 import { diagnose } from '../setup/doctor.ts';
 import { runSetup } from '../setup/index.ts';
 import { parseOptions, parsePerson, type Options } from '../setup/options.ts';
-import { addPerson } from '../setup/people.ts';
+import { addPerson, removePerson } from '../setup/people.ts';
 import { TERMINAL_PROMPTS } from '../setup/prompts.ts';
-import { findUser, hasSavedCredentials, WORKER_USER } from '../setup/users.ts';
+import { dropRoot, hasSavedCredentials } from '../setup/users.ts';
 import {
   buildDiagnosis,
   doctorMessage,
@@ -45,15 +39,20 @@ const render = (message: Message) => renderMessage(message, detectStyle(process.
 const invalid = (message: string, usage: string) =>
   new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix: `Usage: ${usage}` });
 
+function hasFullSudo(login: string): Promise<boolean> {
+  return runProgram('sudo', ['--list', '--other-user', login, '/bin/sh']).then(
+    () => true,
+    () => false,
+  );
+}
+
 /** People who may only run `sudo keybuzz` must not decide who is who. Throws RefusedError. */
 async function requireAdministrator(login: string): Promise<void> {
   requirePackage();
   requireRoot();
-  if (login === 'root' || !existsSync('/usr/bin/sudo')) return;
-  await runProgram('sudo', ['--list', '--other-user', login, '/bin/sh']).catch(() => {
-    const fix = 'Ask someone who has them.';
-    throw new RefusedError('This command needs full sudo rights.', { code: 'KEYBUZZ_NOT_ROOT', fix });
-  });
+  if (login === 'root' || !existsSync('/usr/bin/sudo') || (await hasFullSudo(login))) return;
+  const fix = 'Ask someone who has them.';
+  throw new RefusedError('This command needs full sudo rights.', { code: 'KEYBUZZ_NOT_ROOT', fix });
 }
 
 async function openSetup(options: Options): Promise<Setup & { changes: Set<string> }> {
@@ -99,18 +98,34 @@ async function setup(args: readonly string[]): Promise<Result> {
   return { reply, text: render(message), exit: exitCodeOfDiagnosis(diagnosis) };
 }
 
+const PEOPLE_USAGE = 'sudo keybuzz people add <login>[:<Slack ID>], or sudo keybuzz people remove <login>';
+
 async function people(args: readonly string[]): Promise<Result> {
   const [action, word, ...rest] = args.filter((one) => one !== '--json');
-  if (action !== 'add' || word === undefined || rest.length > 0) {
-    throw invalid('`people add` needs one login.', 'sudo keybuzz people add <login>[:<Slack ID>]');
+  if ((action !== 'add' && action !== 'remove') || word === undefined || rest.length > 0) {
+    throw invalid('`people` needs `add` or `remove`, and one login.', PEOPLE_USAGE);
   }
-  const person = parsePerson(word);
+  const added = action === 'add' ? parsePerson(word) : undefined;
   const context = await openSetup(parseOptions(args.filter((one) => one === '--json')));
   // Throws before `setup`.
   readTerminalEnvironment();
-  const title = await addPerson(context, person);
+  const title = await (added === undefined ? takeAccessAway(context, word) : addPerson(context, added));
   const reply = { kind: 'people' as const, changes: [...context.changes] };
   return { reply, text: render({ mark: 'healthy', title: [title] }), exit: EXIT.ok };
+}
+
+/** `people remove`: returns the result as a sentence, and prints what is left for the operator to do. */
+async function takeAccessAway(context: Setup, name: string): Promise<string> {
+  const { id, logins } = await removePerson(context, name);
+  for (const login of logins) {
+    await removeAssistants(context, login);
+    if (login !== 'root' && (await hasFullSudo(login))) {
+      context.print(`! ${login} still has full sudo rights, and so can act as anyone. See docs/approvals.md.`);
+    }
+  }
+  const { checks } = await diagnose(loadPartialConfig(readTerminalEnvironment()), ['policy']);
+  for (const { answer, text, fix } of checks) if (answer !== 'pass') context.print(`! ${text} ${fix}`);
+  return `${id} can no longer use KeyBuzz in Slack, in the terminal or through an assistant.`;
 }
 
 async function assistant(args: readonly string[]): Promise<Result> {
@@ -138,11 +153,7 @@ async function doctor(args: readonly string[]): Promise<Result> {
   if (args.some((word) => word !== '--json')) throw invalid('`doctor` takes no arguments.', 'keybuzz doctor [--json]');
   const environment = readTerminalEnvironment();
   // Root could read files that the worker can't.
-  if (isPackaged() && process.getuid?.() === 0 && (await findUser(WORKER_USER)) !== undefined) {
-    process.setgroups?.([]);
-    process.setgid?.(WORKER_USER);
-    process.setuid?.(WORKER_USER);
-  }
+  await dropRoot();
   const reply = await diagnose(loadPartialConfig(environment));
   return { reply, text: render(doctorMessage(reply)), exit: exitCodeOfDiagnosis(reply) };
 }

@@ -108,6 +108,11 @@ function overriding(ours: Record<string, string>, key: RegExp | z.ZodString, exa
     .transform((own) => ({ ...ours, ...own }));
 }
 
+const sshSources = list(
+  text((value) => isIPv4(value) || isNetwork(value), 'Write an address or a network, such as 203.0.113.0/24.'),
+  0,
+).default([]);
+
 const Hosts = section({
   timeZone: text(isTimeZone, 'Write a time zone such as Europe/Paris or UTC.')
     .default('Europe/Paris')
@@ -118,12 +123,8 @@ const Hosts = section({
   )
     .default(['185.12.64.1', '185.12.64.2'])
     .describe('DNS servers, in order'),
-  sshFrom: list(
-    text((value) => isIPv4(value) || isNetwork(value), 'Write an address or a network, such as 203.0.113.0/24.'),
-    0,
-  )
-    .default([])
-    .describe('Addresses and networks that may log in, besides `network` and the orchestrator'),
+  sshFrom: sshSources.describe('Addresses and networks that may log in, besides `network` and the orchestrator'),
+  workers: sshSources.describe("Addresses and networks that may use KeyBuzz's SSH key. Empty: all that may log in"),
   manualRestart: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a host, such as vault-01.'), 0)
     .default([])
     .describe('Hosts on which an update only restarts anything if it names them'),

@@ -16,7 +16,7 @@ type Connection = Pick<Commands, 'engine' | 'execute' | 'listVerbs'> & { identit
 export interface ServerOptions {
   version: string;
   tools: readonly VerbTool[];
-  /** Called for each request, so that it sees the current settings, as a command in the terminal does. */
+  /** Called for each request, so that it sees the current policy and inventory, as a command in the terminal does. */
   connect: () => Promise<Connection>;
   warn: (what: string, error: unknown) => void;
   /** How long a call follows its run. */

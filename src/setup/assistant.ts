@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { CommandError, RefusedError } from '../core/errors.ts';
 import { runProgram } from '../process/program.ts';
@@ -19,12 +21,22 @@ async function readPublicKey(text: string): Promise<string> {
   return key;
 }
 
+/** Runs a script on a login's own files. Root must not do that, because the login could make a file a link to any other. */
+const runAs = (login: string, script: string, input = '') =>
+  runProgram('runuser', ['-u', login, '--', 'sh', '-ec', script], { input });
+
+async function readAuthorizedKeys(login: string): Promise<string[]> {
+  return (await runAs(login, '[ ! -e ~/.ssh/authorized_keys ] || cat ~/.ssh/authorized_keys')).split('\n');
+}
+
+const formatKeyOptions = (login: string) => `restrict,command="${login === 'root' ? '' : 'sudo -n '}keybuzz mcp"`;
+
+/** sudo applies the last rule that matches, hence the file's name. */
+const getSudoersFile = (uid: number) => `/etc/sudoers.d/zz-keybuzz-assistant-${uid}`;
+
 async function authoriseKey(setup: Setup, login: string, key: string): Promise<void> {
-  // Not as root: they could make the file a link to any other.
-  const asUser = (script: string, input = '') =>
-    runProgram('runuser', ['-u', login, '--', 'sh', '-ec', script], { input });
-  const entry = `restrict,command="${login === 'root' ? '' : 'sudo -n '}keybuzz mcp" ${key} assistant`;
-  const lines = (await asUser('[ ! -e ~/.ssh/authorized_keys ] || cat ~/.ssh/authorized_keys')).split('\n');
+  const entry = `${formatKeyOptions(login)} ${key} assistant`;
+  const lines = await readAuthorizedKeys(login);
   const known = lines.filter((line) => !line.startsWith('#') && line.includes(key.replace(/.* /, '')));
   if (known.some((line) => line !== entry)) {
     throw new RefusedError(`This key already logs in as ${login}, with other rights.`, {
@@ -34,13 +46,13 @@ async function authoriseKey(setup: Setup, login: string, key: string): Promise<v
   }
   if (known.length > 0) return;
   await setup.change(`Add the key to ~${login}/.ssh/authorized_keys`, () =>
-    asUser('umask 077; mkdir -p ~/.ssh; cat >>~/.ssh/authorized_keys', `\n${entry}\n`),
+    runAs(login, 'umask 077; mkdir -p ~/.ssh; cat >>~/.ssh/authorized_keys', `\n${entry}\n`),
   );
 }
 
-/** A client can't type a password. sudo applies the last rule that matches, hence the file's name. */
+/** A client can't type a password. */
 async function allowSudo(setup: Setup, login: string, uid: number): Promise<void> {
-  const file = `/etc/sudoers.d/zz-keybuzz-assistant-${uid}`;
+  const file = getSudoersFile(uid);
   const rule = `"${login}" ALL=(root) NOPASSWD: /usr/bin/keybuzz mcp\n`;
   if (readText(file) === rule) return;
   await runProgram('visudo', ['--check', '--file', '-'], { input: rule });
@@ -64,4 +76,17 @@ export async function addAssistant(setup: Setup, login: string, publicKey: strin
   const options = ['-T', '-Fnone', '-oIdentitiesOnly=yes', '-oIdentityAgent=none', '-oBatchMode=yes'];
   const args = [...options, '-i', '~/.ssh/keybuzz-assistant', `${login}@${hostname()}`, 'keybuzz mcp'];
   return { mcpServers: { keybuzz: { command: 'ssh', args } } };
+}
+
+/** Undoes every `assistant add` for this login. Throws ExternalError if the login can't edit its authorized_keys. */
+export async function removeAssistants(setup: Setup, login: string): Promise<void> {
+  const user = await findUser(login);
+  if (user === undefined) return;
+  const sudoers = getSudoersFile(user.uid);
+  if (existsSync(sudoers)) await setup.change(`Delete ${sudoers}`, () => rm(sudoers));
+  const options = formatKeyOptions(login);
+  if (!(await readAuthorizedKeys(login)).some((line) => line.startsWith(options))) return;
+  await setup.change(`Remove the assistants' keys from ~${login}/.ssh/authorized_keys`, () =>
+    runAs(login, `sed -i --follow-symlinks '/^${options}/d' ~/.ssh/authorized_keys`),
+  );
 }

@@ -100,15 +100,21 @@ function checkPolicy(shared: SharedConfig): Result {
   const policy = openConfiguredPolicy(shared).current();
   const { plan } = planEnroll(ALL, shared);
   const { approvals, isSelfAllowed } = gateFor(policy, plan);
-  const approvers = approversOfPlan(policy, plan);
-  const people = Object.keys(policy.people);
-  if (isSelfAllowed === true || people.some((id) => approvers.filter((other) => other !== id).length >= approvals)) {
+  // `people remove` can leave an entry without accounts.
+  const people = Object.entries(policy.people)
+    .filter(([, { logins, slack }]) => logins.length + slack.length > 0)
+    .map(([id]) => id);
+  const approvers = approversOfPlan(policy, plan).filter((id) => people.includes(id));
+  const countFor = (id: string) => approvers.filter((other) => isSelfAllowed === true || other !== id).length;
+  if (people.some((id) => countFor(id) >= approvals)) {
     return result('pass', `${count(people.length, 'person', 'people')}: ${listNames(people)}`);
   }
   return result(
     'fail',
     'Too few people can approve your runs.',
-    'Set `self: confirm` under `approvals` in policy.yaml.',
+    isSelfAllowed === true
+      ? 'Add an approver to policy.yaml.'
+      : 'Set `self: confirm` under `approvals` in policy.yaml.',
   );
 }
 
@@ -203,11 +209,7 @@ function checkHostKeys(shared: SharedConfig, worker: WorkerPart): Result {
 }
 
 /** Logs in to each host with the worker's key, and returns the results of those where that fails. */
-export async function findFailedLogins(
-  key: WorkerPart['ssh']['key'],
-  known: KnownHosts,
-  targets: readonly SshTarget[],
-) {
+async function findFailedLogins(key: WorkerPart['ssh']['key'], known: KnownHosts, targets: readonly SshTarget[]) {
   const login = key.kind === 'file' ? { keyFile: key.file } : { agentSocket: key.socket };
   const pool = createSshPool({ ...login, knownHosts: () => known });
   const script = assembleScript('base/boot-id.sh');

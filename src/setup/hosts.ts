@@ -4,10 +4,13 @@ import { join } from 'node:path';
 import PQueue from 'p-queue';
 import { readSettings } from '../config/installation.ts';
 import { ExternalError, HostError } from '../core/errors.ts';
+import { overlaps } from '../core/networks.ts';
 import { projectFile } from '../core/project-file.ts';
 import { quote } from '../core/quote.ts';
 import { count, listNames } from '../core/text.ts';
+import type { Inventory } from '../inventory/index.ts';
 import { getSshTarget, HOSTS_AT_ONCE } from '../jobs/steps/worker-context.ts';
+import { listSshSources } from '../modules/base/firewall-rules.ts';
 import { runProgram } from '../process/program.ts';
 import {
   compareKey,
@@ -21,7 +24,6 @@ import {
   type SshTarget,
 } from '../ssh/index.ts';
 import type { Setup } from './context.ts';
-import { findFailedLogins } from './doctor.ts';
 import { createFile, readText } from './files.ts';
 import { findPath, usesAgent } from './settings.ts';
 import { findUser, repairWorkerDirectory, WORKER_ONLY, WORKER_USER } from './users.ts';
@@ -44,7 +46,7 @@ function onEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promi
 }
 
 /** Nobody can intercept a connection to this machine's own address. */
-function isThisHost({ address }: SshTarget): boolean {
+function isThisHost({ address }: Pick<SshTarget, 'address'>): boolean {
   return Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address));
 }
 
@@ -64,9 +66,8 @@ async function scan(target: SshTarget, known: KnownHosts): Promise<Scan> {
   }
 }
 
-/** Runs a script with root's own SSH access, on a host that has shown its enrolled key. */
-async function runAsOperator({ environment }: Setup, target: SshTarget, input: string): Promise<unknown> {
-  if (isThisHost(target)) return runProgram('runuser', ['-u', target.user, 'sh'], { input });
+/** Runs a script with the ssh program, on a host that shows its enrolled key. Throws ExternalError. */
+function runSsh(target: SshTarget, input: string, login: string[], variables = {}): Promise<string> {
   const options = {
     HostName: target.address,
     Port: target.port,
@@ -78,21 +79,52 @@ async function runAsOperator({ environment }: Setup, target: SshTarget, input: s
     UserKnownHostsFile: findPath('KEYBUZZ_KNOWN_HOSTS'),
   };
   const args = Object.entries(options).map(([name, value]) => `-o${name}=${value}`);
-  const variables = { SSH_AUTH_SOCK: environment.SSH_AUTH_SOCK };
-  const ssh = (name: string) => runProgram('ssh', [...args, name, 'sh'], { input, variables, timeoutMs: LOGIN_MS });
+  return runProgram('ssh', [...args, ...login, 'sh'], { input, variables, timeoutMs: LOGIN_MS });
+}
+
+/** Runs a script with root's own SSH access. */
+function runAsOperator({ environment }: Setup, target: SshTarget, input: string): Promise<string> {
+  if (isThisHost(target)) return runProgram('runuser', ['-u', target.user, 'sh'], { input });
+  const ssh = (name: string) => runSsh(target, input, [name], { SSH_AUTH_SOCK: environment.SSH_AUTH_SOCK });
   // Root's SSH configuration may choose its identity by either.
   return ssh(target.host).catch(() => ssh(target.address));
 }
 
-async function addKey(setup: Setup, targets: readonly SshTarget[]): Promise<void> {
+/** Runs a script with KeyBuzz's key and no other. */
+function runAsWorker(target: SshTarget, input: string): Promise<string> {
+  return runSsh(target, input, ['-Fnone', '-oIdentitiesOnly=yes', '-i', findPath('KEYBUZZ_SSH_KEY'), target.address]);
+}
+
+/**
+ * The addresses and networks that may use KeyBuzz's key. Unless `hosts.workers` names them, a second worker or a
+ * replacement of this machine could have any address that may log in.
+ */
+function listKeySources(inventory: Inventory): string[] {
+  const { network, hosts: settings } = inventory.platform;
+  const addresses = inventory.hosts.map(({ privateIp }) => privateIp);
+  // The hosts of an adopted platform may lie outside of the default network.
+  const anywhere = [...listSshSources(inventory), ...addresses.filter((address) => !overlaps(network, address))];
+  const own = addresses.filter((address) => isThisHost({ address }));
+  return [...new Set([...(settings.workers.length > 0 ? settings.workers : anywhere), ...own])];
+}
+
+/** Returns authorize-key.sh with its inputs. */
+async function assembleKeyScript(inventory: Inventory, mode: 'check' | 'apply'): Promise<string> {
   const line = await runProgram('ssh-keygen', ['-y', '-f', findPath('KEYBUZZ_SSH_KEY')]);
-  const key = line.split(/\s/, 2).join(' ');
-  const script = `KEY=${quote(key)}\n${readFileSync(projectFile('src/setup/scripts/authorize-key.sh'), 'utf8')}`;
+  const inputs = { KEY: line.split(/\s/, 2).join(' '), FROM: listKeySources(inventory).join(','), MODE: mode };
+  const assignments = Object.entries(inputs).map(([name, value]) => `${name}=${quote(value)}\n`);
+  return assignments.join('') + readFileSync(projectFile('src/setup/scripts/authorize-key.sh'), 'utf8');
+}
+
+async function writeKey(setup: Setup, inventory: Inventory, targets: readonly SshTarget[]): Promise<void> {
+  const script = await assembleKeyScript(inventory, 'apply');
   await onEach(targets, (target) =>
-    runAsOperator(setup, target, script).catch((error: unknown) => {
-      if (!(error instanceof ExternalError)) throw error;
-      setup.print(`! Can't add the key to ${target.host}: ${error.message}`);
-    }),
+    runAsWorker(target, script)
+      .catch(() => runAsOperator(setup, target, script))
+      .catch((error: unknown) => {
+        if (!(error instanceof ExternalError)) throw error;
+        setup.print(`! Can't write the key to ${target.host}, so any old key stays valid there: ${error.message}`);
+      }),
   );
 }
 
@@ -104,17 +136,27 @@ async function copyKnownHosts(setup: Setup): Promise<void> {
   await createFile(setup, join(worker.home, '.ssh/known_hosts'), text, WORKER_ONLY);
 }
 
-async function listLockedOut(enrolled: readonly SshTarget[], known: KnownHosts): Promise<readonly SshTarget[]> {
-  const file = findPath('KEYBUZZ_SSH_KEY');
+/** The hosts that refuse KeyBuzz's key, still have an old key, or accept the key from other addresses than they should. */
+async function listOutdated(inventory: Inventory, enrolled: readonly SshTarget[]): Promise<readonly SshTarget[]> {
   // In a dry run.
-  if (!existsSync(file)) return enrolled;
-  const failed = await findFailedLogins({ kind: 'file', file }, known, enrolled);
-  return enrolled.filter((target) => failed.some(({ host }) => host === target.host));
+  if (!existsSync(findPath('KEYBUZZ_SSH_KEY'))) return enrolled;
+  const script = await assembleKeyScript(inventory, 'check');
+  const outdated = await onEach(enrolled, (target) =>
+    runAsWorker(target, script).then(
+      () => [],
+      () => [target],
+    ),
+  );
+  return outdated.flat();
 }
 
 async function mayAddKey({ options, found, prompts }: Setup, hosts: number): Promise<boolean> {
   if (options.yes || options.isDryRun || found.mayAddKey === true) return true;
-  return (await prompts?.confirm(`Add KeyBuzz's SSH key to ${count(hosts, 'host')} that root trusts?`)) ?? false;
+  return (
+    (await prompts?.confirm(
+      `Write KeyBuzz's SSH key to ${count(hosts, 'host')} that root trusts, in place of any older one?`,
+    )) ?? false
+  );
 }
 
 /** Enrolls the hosts whose key root already trusts, and lets the worker log in to them. Names all others. */
@@ -134,10 +176,15 @@ export async function repairHosts(setup: Setup): Promise<void> {
   }
   if (usesAgent()) return;
 
-  const targets = [...select('known'), ...(await listLockedOut(select('enrolled'), known))];
-  if (targets.length === 0 || !(await mayAddKey(setup, targets.length))) return;
-  await setup.change(`Enroll ${listNames(targets.map(({ host }) => host))}, and add KeyBuzz's SSH key`, async () => {
+  const targets = [...select('known'), ...(await listOutdated(inventory, select('enrolled')))];
+  if (targets.length === 0) return;
+  const names = listNames(targets.map(({ host }) => host));
+  if (!(await mayAddKey(setup, targets.length))) {
+    setup.print(`! KeyBuzz's SSH key is missing or outdated on ${names}. To write it, run \`sudo keybuzz setup\`.`);
+    return;
+  }
+  await setup.change(`Enroll ${names}, and write KeyBuzz's SSH key`, async () => {
     for (const one of scans) if (one.state === 'known') await writeHostKey(file, one.target, one.key);
-    await addKey(setup, targets);
+    await writeKey(setup, inventory, targets);
   });
 }

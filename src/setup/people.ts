@@ -5,13 +5,14 @@ import { listPolicyNames, openConfiguredPolicy } from '../commands/open.ts';
 import { parsePolicy } from '../commands/policy/schema.ts';
 import { loadTerminalConfig } from '../config/index.ts';
 import { readSettings } from '../config/installation.ts';
-import { ConfigError, RefusedError } from '../core/errors.ts';
+import { CommandError, ConfigError, RefusedError } from '../core/errors.ts';
+import { listNames } from '../core/text.ts';
 import { visibleText } from '../core/visible-text.ts';
 import { awaitHello, type Hello } from '../jobs/hello.ts';
 import type { Setup } from './context.ts';
 import { createFile, PUBLIC, saveFile } from './files.ts';
 import type { NewPerson } from './options.ts';
-import { createPolicy, toPersonId, withPerson, type NamedPerson } from './policy.ts';
+import { createPolicy, toPersonId, withoutAccounts, withoutPerson, withPerson, type NamedPerson } from './policy.ts';
 import { findPath } from './settings.ts';
 import { hasSlack, saveChannel } from './tokens.ts';
 import { findUser } from './users.ts';
@@ -21,8 +22,9 @@ const HELLO_MINUTES = 10;
 async function addName({ print }: Setup, person: NewPerson): Promise<NamedPerson> {
   const { login } = person;
   const user = await findUser(login);
-  if (user === undefined)
-    print(`! To use the terminal, ${login} needs a login: adduser ${login} && adduser ${login} sudo`);
+  if (user === undefined) {
+    print(`! To use the terminal, ${login} needs a login that may run only \`sudo keybuzz\`. See docs/approvals.md.`);
+  }
   return { ...person, name: user === undefined || user.name === '' ? login : user.name };
 }
 
@@ -137,4 +139,36 @@ export async function addPerson(setup: Setup, person: NewPerson): Promise<string
   const slackId = needsHello ? (await receiveHello(setup, `Ask ${login} to type in Slack:`)).userId : person.slackId;
   await savePerson(setup, { login, slackId });
   return `${login} is in ${findPath('KEYBUZZ_POLICY')}, and may do what it allows everyone.`;
+}
+
+/**
+ * `people remove`: takes a person out of policy.yaml. `name` is one of their logins, or else their key under `people`.
+ * Returns that key and the logins that they had. Throws CommandError for an unknown name, and ConfigError for an
+ * invalid policy.
+ */
+export async function removePerson(setup: Setup, name: string): Promise<{ id: string; logins: string[] }> {
+  const config = loadTerminalConfig(readSettings());
+  const { policyFile, inventory } = config;
+  const people = Object.entries(openConfiguredPolicy(config).current().people);
+  const found = people.find(([, { logins }]) => logins.includes(name)) ?? people.find(([id]) => id === name);
+  if (found === undefined) {
+    const fix = `Name one of its people: ${listNames(people.map(([id]) => id))}.`;
+    throw new CommandError(`${name} is not in ${policyFile}.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+  }
+  const [id, { logins }] = found;
+  const before = visibleText(readFileSync(policyFile));
+  async function save(text: string): Promise<void> {
+    parsePolicy(text, `The policy without ${id}`, listPolicyNames(inventory));
+    await setup.change(`Remove ${id} from ${policyFile}`, () => saveFile(policyFile, text, PUBLIC));
+  }
+  try {
+    await save(withoutPerson(before, id));
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    // Access must end now, even if the operator has yet to decide who takes over the person's duties.
+    await save(withoutAccounts(before, id));
+    setup.print(`! ${id} stays in policy.yaml without any account. To delete the entry, first fix this:`);
+    setup.print(error.message);
+  }
+  return { id, logins };
 }

@@ -19,6 +19,20 @@ export function withPerson(policy: string, id: string, { name, login, slackId }:
   return document.toString({ lineWidth: 0 });
 }
 
+/** The text of a policy without this person's entry. Comments stay, and so do the rules that name the person. */
+export function withoutPerson(policy: string, id: string): string {
+  const document = parseDocument(policy);
+  document.deleteIn(['people', id]);
+  return document.toString({ lineWidth: 0 });
+}
+
+/** The text of a policy in which this person has no login and no Slack ID, so that nobody can act as the person. */
+export function withoutAccounts(policy: string, id: string): string {
+  const document = parseDocument(policy);
+  for (const field of ['logins', 'slack']) document.deleteIn(['people', id, field]);
+  return document.toString({ lineWidth: 0 });
+}
+
 /** The text of a policy in which these people may do everything, and one approval is enough. */
 export function createPolicy(people: readonly NamedPerson[], approveOwnRuns: boolean): string {
   const rules = `# Who may do what. /usr/share/doc/keybuzz/inventory/README.md explains every field.

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tryStat } from '../config/environment.ts';
-import { IMPORT_COPY, SETTINGS_DIRECTORY } from '../config/installation.ts';
+import { IMPORT_COPY, isPackaged, SETTINGS_DIRECTORY } from '../config/installation.ts';
 import { DEFAULT_IMPORT } from '../config/variables.ts';
 import { BOT_USER } from '../jobs/store/bot-user.ts';
 import { MODULES } from '../modules/index.ts';
@@ -23,6 +23,17 @@ export async function findUser(
   const entry = await runProgram('getent', ['passwd', login]).catch(() => '');
   const [, , uid, gid, comment = '', home = ''] = entry.split(':');
   return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid), name: comment.replace(/,.*/, ''), home };
+}
+
+/**
+ * Makes this process continue as the worker's user, if the package's program was started by root. There is no way back,
+ * so read the settings first. Before `setup` has created that user, nothing changes.
+ */
+export async function dropRoot(): Promise<void> {
+  if (!isPackaged() || process.getuid?.() !== 0 || (await findUser(WORKER_USER)) === undefined) return;
+  process.setgroups?.([]);
+  process.setgid?.(WORKER_USER);
+  process.setuid?.(WORKER_USER);
 }
 
 /** Creates the users of the worker, the bot and `restore keybuzz`. */

@@ -13,6 +13,7 @@ const SUMMARIES = {
 export const OWN_COMMANDS = [
   ['keybuzz setup [--help]', 'Set up KeyBuzz on this host (with sudo)'],
   ['keybuzz people add <login>', 'Add a colleague'],
+  ['keybuzz people remove <login>', "Take a colleague's access away"],
   ['keybuzz assistant add <login> <key>', "Add the public SSH key of a person's assistant"],
   ['keybuzz mcp', 'Serve an assistant: it may read and propose'],
   ['keybuzz doctor', 'Check the setup of KeyBuzz'],

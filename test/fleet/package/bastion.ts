@@ -116,3 +116,12 @@ export async function converse(fleet: Fleet, command: string, exchanges: readonl
   if (left.length > 0 || terminal.killed) throw new Error(`Waited for ${left[0]?.[0] ?? 'the end'}:\n${screen}`);
   return { exitCode, screen };
 }
+
+/** Logs in to a host with one key, from install-01 or another host. Returns the host's name, or the error of ssh. */
+export async function tryKey({ fleet }: { fleet: Fleet }, key: string, host: string, from = BASTION): Promise<string> {
+  const address = fleet.hosts.find(({ name }) => name === host)?.address ?? host;
+  const options =
+    '-Fnone -oBatchMode=yes -oIdentitiesOnly=yes -oStrictHostKeyChecking=no -oUserKnownHostsFile=/dev/null';
+  const { stdout } = await fleet.exec(from, `ssh ${options} -oLogLevel=ERROR -i ${key} root@${address} hostname 2>&1`);
+  return stdout.trim();
+}

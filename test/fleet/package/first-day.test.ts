@@ -28,6 +28,7 @@ import {
   prepareBastion,
   REDIS_CLI,
   SUDO,
+  tryKey,
   USE_OLD_PORT,
   write,
 } from './bastion.ts';
@@ -116,6 +117,16 @@ describe('the first day, on an install-01 without Node', () => {
     const before = await describeAll();
     expect((await converse(real.fleet, `${SUDO} keybuzz setup`, [])).screen).toContain('Nothing was changed');
     expect(await describeAll()).toEqual(before);
+  });
+
+  it('replaces a deleted SSH key on every host, so that the old key no longer logs in', async () => {
+    await sh(real, BASTION, 'install -m 600 /etc/keybuzz/id_ed25519 /srv/stolen; rm /etc/keybuzz/id_ed25519');
+    expect(await tryKey(real, '/srv/stolen', 'redis-01')).toBe('redis-01');
+    expect(await real.asRoot(`${SUDO} keybuzz setup --yes`)).toContain('Works on 6 hosts');
+    for (const host of [...HOSTS, BASTION]) {
+      expect(await tryKey(real, '/srv/stolen', host)).toContain('Permission denied');
+    }
+    await real.succeed('services redis-01');
   });
 
   it('adds a colleague with a code that works once', async () => {
@@ -249,6 +260,22 @@ ls /tmp/shell 2>&1 || true`);
       } finally {
         await client.close();
       }
+    });
+
+    it('is served without root, and may do nothing once Olga has been removed', async () => {
+      const { call, client } = await startAssistant(onBastion(real.fleet, quoteAll(ssh)));
+      try {
+        expect(await call('runs', {})).toMatchObject({ outcome: 'ok' });
+        expect(await real.asRoot(`ps -o uname= -p "$(pgrep -d , -f 'cli.js mcp$')"`)).toBe('keybuzz');
+        expect(await real.asRoot('keybuzz people remove olga')).toMatch(/still has full sudo.*olga can no longer/s);
+        expect(await call('runs', {})).toMatchObject({ outcome: 'refused' });
+      } finally {
+        await client.close();
+      }
+      expect(await real.asRoot(`${quoteAll(ssh)} </dev/null`)).toContain('Permission denied');
+      expect(await real.asRoot('ls /etc/sudoers.d')).not.toContain('assistant');
+      expect(await real.asRoot('grep -c ssh- ~olga/.ssh/authorized_keys')).toBe('1');
+      expect(await real.asRoot('SUDO_USER=anne keybuzz audit --json')).toContain('Removed login olga as olga.');
     });
   });
 });

@@ -2,6 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { startHetznerSandbox, type HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
 import { startSlackSandbox, type SlackSandbox } from '../../../sandbox/slack/index.ts';
+import { generateSshKey } from '../../../sandbox/ssh-key.ts';
 import { sh } from '../backup/backups.ts';
 import { operate, type Orchestrated } from '../backup/orchestrator.ts';
 import { openFleet } from '../host/fleet.ts';
@@ -15,6 +16,7 @@ import {
   listOnly,
   prepareBastion,
   SUDO,
+  tryKey,
   USE_OLD_PORT,
   write,
 } from './bastion.ts';
@@ -133,6 +135,43 @@ sed -i 's|^KEYBUZZ_KNOWN_HOSTS=.*|KEYBUZZ_KNOWN_HOSTS=/srv/ssh/known_hosts|' /et
 
   it('gives nobody the rights of a person with a similar login', async () => {
     expect(await attempt('keybuzz people add Olga:U0EVIL')).toMatch(/already has olga.*exit 4$/s);
+  });
+
+  it("ends a person's access even if a rule names the person", async () => {
+    const policy = '/etc/keybuzz/inventory/policy.yaml';
+    await sh(real, BASTION, `cp ${policy} /srv/policy; keybuzz people add tom`);
+    await sh(real, BASTION, `sed -i 's/resetBy: .*]/resetBy: [tom]/' ${policy}; SUDO_USER=tom keybuzz runs`);
+    expect(await attempt('keybuzz people remove tom')).toMatch(/tom stays.*totp.resetBy.*can no longer.*exit 0$/s);
+    expect(await attempt('SUDO_USER=tom keybuzz runs')).toMatch(/not in policy.yaml.*exit 4$/s);
+    expect(await attempt('keybuzz people remove tim')).toMatch(/tim is not in.*olga.*exit 2$/s);
+    await sh(real, BASTION, `cp /srv/policy ${policy}`);
+  });
+
+  it('removes the keys that version 1.0.0 left behind, but only with consent, and no key of anyone else', async () => {
+    const file = '/root/.ssh/authorized_keys';
+    const [old, other] = [generateSshKey(), generateSshKey()].map((key) => key.public.split(' ', 2).join(' '));
+    await sh(real, 'redis-01', `echo '${other} olga at keybuzz' >>${file}; sed -i 's/^from=[^ ]* //' ${file}`);
+    await sh(real, 'redis-01', `printf '${old} keybuzz' >>${file}`);
+    const before = await sh(real, 'redis-01', `cat ${file}`);
+    expect(await attempt('keybuzz setup </dev/null')).toMatch(/missing or outdated on redis-01\..*exit 0$/s);
+    expect(await sh(real, 'redis-01', `cat ${file}`)).toBe(before);
+
+    await sh(real, BASTION, UNATTENDED);
+    const after = await sh(real, 'redis-01', `cat ${file}`);
+    expect(after).not.toContain(old);
+    expect(after).toContain(`${other} olga at keybuzz\nfrom="10.0.0.0/16,`);
+    expect(await attempt(UNATTENDED)).toMatch(/Nothing was changed.*exit 0$/s);
+  });
+
+  it('lets a second worker use the key, until hosts.workers names other addresses, and never locks itself out', async () => {
+    const platform = '/etc/keybuzz/inventory/platform.yaml';
+    await sh(real, 'redis-02', write('/root/key', await real.asRoot('cat /etc/keybuzz/id_ed25519'), '600'));
+    expect(await tryKey(real, '/root/key', 'redis-01', 'redis-02')).toBe('redis-01');
+
+    await sh(real, BASTION, `echo 'hosts: { workers: [10.0.0.99] }' >${platform}`);
+    expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
+    expect(await tryKey(real, '/root/key', 'redis-01', 'redis-02')).toContain('Permission denied');
+    await sh(real, BASTION, `rm ${platform}; ${UNATTENDED}`);
   });
 
   it('leaves a stopped KeyBuzz stopped in an upgrade', async () => {
