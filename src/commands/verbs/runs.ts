@@ -137,7 +137,6 @@ export const runs = verb({
         run: async () => ({ kind: 'runs', runs: await listRuns(context, limit, open === true) }),
       };
     }
-    if (!context.actor.isMapped) authorise(context, [readRequest('runs')], 'see runs');
     const state = await findRun(context, id);
     return {
       ...authoriseSeeing(context, state),

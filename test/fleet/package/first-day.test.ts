@@ -268,7 +268,7 @@ ls /tmp/shell 2>&1 || true`);
         expect(await call('runs', {})).toMatchObject({ outcome: 'ok' });
         expect(await real.asRoot(`ps -o uname= -p "$(pgrep -d , -f 'cli.js mcp$')"`)).toBe('keybuzz');
         expect(await real.asRoot('keybuzz people remove olga')).toMatch(/still has full sudo.*olga can no longer/s);
-        expect(await call('runs', {})).toMatchObject({ outcome: 'refused' });
+        expect(await call('runs', {})).toMatchObject({ text: expect.stringContaining('not in policy.yaml') });
       } finally {
         await client.close();
       }
