@@ -1,9 +1,9 @@
-import { BusyError, RefusedError } from '../core/errors.ts';
+import { BusyError, CommandError, RedisReplyError, RefusedError } from '../core/errors.ts';
 import type { Reply } from '../presenters/reply.ts';
 import { withoutOutput } from '../presenters/run/output.ts';
 import { readCall, type Call } from './grammar/call.ts';
 import { format } from './grammar/format.ts';
-import type { Parsed } from './grammar/parse.ts';
+import { parse, wordsOf, type Parsed } from './grammar/parse.ts';
 import { assistantOf, authoriseAssistant } from './policy/assistants.ts';
 import {
   isForEveryone,
@@ -12,7 +12,7 @@ import {
   type Identity,
   type RequestContext,
 } from './policy/request-context.ts';
-import { personOfLogin, personOfSlack, type Actor } from './policy/rules.ts';
+import { isStranger, personOfLogin, personOfSlack, refusal, type Actor } from './policy/rules.ts';
 import type { Policy } from './policy/schema.ts';
 import { auditPolicy } from './policy/watch.ts';
 import { resolveAndRun } from './resolver/index.ts';
@@ -38,22 +38,56 @@ function hideOutput(context: RequestContext, reply: Reply): Reply {
   return { ...reply, state: withoutOutput(reply.state), isOutputHidden: true };
 }
 
+async function recordRefusal({ actor, engine, caller }: RequestContext, command: string, { message }: Error) {
+  const { person, via } = actor;
+  await engine.record({ type: 'command.refused', person, via, command, reason: message }, caller.interaction);
+}
+
+/** A policy that is only in force for one command must leave a trace, too. */
+async function auditPolicyOf({ engine, policy }: RequestContext, verb: Verb): Promise<void> {
+  // `help` works without Redis.
+  if (verb.name === 'help') return;
+  await auditPolicy(engine, policy).catch((error: unknown) => {
+    // People must be able to look while Redis is full. A worker logs that fault, and enters the policy later.
+    const isFull = error instanceof RedisReplyError && error.code === 'KEYBUZZ_REDIS_FULL';
+    if (!isFull || verb.risk !== 'none') throw error;
+  });
+}
+
 /** Authorises and executes a valid command. Refusals go into the audit log. */
 async function runCommand(context: CommandContext, { verb, values }: Parsed<Verb>): Promise<Reply> {
   const command = format(verb, values);
-  // A policy that is only in force for one command must leave a trace, too. `help` has to work without Redis.
-  if (!isForEveryone(verb)) await auditPolicy(context.engine, context.policy);
+  await auditPolicyOf(context, verb);
   try {
     authoriseAssistant(context.actor, verb, values);
     const permitted = await verb.prepare(context, values, command);
     return hideOutput(context, await permitted.run());
   } catch (error) {
-    if (!(error instanceof RefusedError || error instanceof BusyError)) throw error;
-    const { person, via } = context.actor;
-    const entry = { type: 'command.refused', person, via, command, reason: error.message } as const;
-    await context.engine.record(entry, context.caller.interaction);
+    if (error instanceof RefusedError || error instanceof BusyError) await recordRefusal(context, command, error);
     throw error;
   }
+}
+
+/**
+ * Answers someone who is not in the policy. An invalid command gets the same refusal as a valid one, because the errors
+ * of the parser and the resolver name hosts and apps.
+ */
+async function answerStranger(context: CommandContext, command: string | Call): Promise<Reply> {
+  const { grammar, modules, actor } = context;
+  const read = (by: typeof grammar) => (typeof command === 'string' ? parse(command, by) : readCall(command, by));
+  try {
+    return await runCommand(context, read(grammar));
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+  }
+  const [first = ''] = typeof command === 'string' ? wordsOf(command) : [command.verb];
+  const verb = grammar.verbs.find(({ name }) => name === first.toLowerCase());
+  if (verb !== undefined && isForEveryone(verb)) return runCommand(context, read(buildGrammar([], modules)));
+  const what = verb === undefined ? 'use KeyBuzz' : `use \`${verb.name}\``;
+  const error = refusal(actor, what, { isAllowed: false, insteadOf: [] });
+  // The other words stay out of the audit log, because they may be a secret that was pasted by mistake.
+  await recordRefusal(context, verb?.name ?? '(no command)', error);
+  throw error;
 }
 
 /** Slack, the terminal and assistants all run commands through this: resolve, authorise, execute. */
@@ -63,6 +97,7 @@ export function createExecute(deps: ExecuteDeps): Execute {
     const policy = deps.policy();
     const actor = findActor(policy, caller.identity);
     const context = { ...deps, policy, actor, caller, grammar };
+    if (isStranger(actor)) return answerStranger(context, command);
     if (typeof command === 'string') return resolveAndRun(context, command, runCommand);
     const names = { ...grammar.names, apps: await deps.engine.knownApps() };
     return runCommand(context, readCall(command, { ...grammar, names }));

@@ -207,7 +207,7 @@ describe('the log of a service or app', () => {
     expect(steps[0]?.checks.find(({ check }) => check === 'pods')).toMatchObject({ log, separate: [{ log }] });
   });
 
-  it('is in no reply to a login outside the policy, which `--json` would print', async () => {
+  it('is in no reply to root without an entry in the policy, which `--json` would print', async () => {
     await setAdopted(base.store, 'apps', true);
     await monitor(context, 'apps');
     const { runId } = await run('deploy redis');
@@ -215,7 +215,7 @@ describe('the log of a service or app', () => {
     const stored = [await bench.engine.alerts.open(), await bench.engine.run(runId), await bench.engine.events(runId)];
     for (const one of stored) expect(JSON.stringify(one)).toMatch(output);
     for (const text of ['alerts', 'status', 'runs --limit 1', `runs ${runId}`]) {
-      expect(JSON.stringify(await execute(text, { via: 'terminal', login: 'stranger' }))).not.toMatch(output);
+      expect(JSON.stringify(await execute(text, { via: 'terminal', login: 'root' }))).not.toMatch(output);
     }
   });
 

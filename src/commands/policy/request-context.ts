@@ -91,9 +91,9 @@ export function isForEveryone({ policy }: NamedInPolicy): boolean {
 
 /**
  * Throws RefusedError if the actor is not in the policy and the command needs an entry. Other checks need the plan,
- * but planning reads the inventory and the settings, and its errors would tell a stranger about them.
+ * but planning reads the inventory and the settings, and its errors would describe them.
  */
-export function refuseStranger(context: RequestContext, command: NamedInPolicy, what: string): void {
+export function refuseUnlisted(context: RequestContext, command: NamedInPolicy, what: string): void {
   const { policy, actor } = context;
   if (actor.isMapped || isForEveryone(command)) return;
   const verbs = [

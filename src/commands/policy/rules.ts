@@ -126,9 +126,13 @@ function allowedBy(policy: Policy, request: AccessRequest): string[] {
 /** What root may do without an entry in the policy: enough to see what is going on, but no logs. */
 const OPEN_VERBS = ['status', 'services', 'inventory', 'plan', 'runs', 'alerts'];
 
-/** Only root's own terminal qualifies. Any other login or assistant without an entry may belong to someone who has left. */
-function isOpenTo({ via, person }: Actor, { verb }: AccessRequest): boolean {
-  return via === 'terminal' && person.id === 'login:root' && OPEN_VERBS.includes(verb);
+/** True for anyone without an entry in the policy, such as a person who has left. Only root's own terminal needs no entry. */
+export function isStranger({ isMapped, via, person }: Actor): boolean {
+  return !isMapped && !(via === 'terminal' && person.id === 'login:root');
+}
+
+function isOpenTo(actor: Actor, { verb }: AccessRequest): boolean {
+  return !actor.isMapped && !isStranger(actor) && OPEN_VERBS.includes(verb);
 }
 
 /** Whether the policy allows it, and if not, who may do it instead. One rule must cover all targets. */

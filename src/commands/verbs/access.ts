@@ -5,6 +5,7 @@ import { optional, PERSON } from '../grammar/parameters.ts';
 import { parseWithApps } from '../grammar/parse.ts';
 import { authorise } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
+import { isStranger } from '../policy/rules.ts';
 import { AUDIT_REQUEST } from './audit.ts';
 import { usable } from './help.ts';
 import { verb, type CommandContext } from './verb.ts';
@@ -47,6 +48,8 @@ export const access = verb({
         run: () => ({ kind: 'access', person, mapped, roles: [...roles], may: usable(context) }),
       };
     }
+    // The errors below name people, hosts and apps.
+    if (isStranger(context.actor)) authorise(context, [AUDIT_REQUEST], 'check a command');
     const actor = resolveUser(context, name);
     const isThemselves = actor.person.id === context.actor.person.id;
     const granted = isThemselves

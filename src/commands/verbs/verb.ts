@@ -3,7 +3,7 @@ import type { Risk } from '../../modules/contract/plan.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import type { Grammar } from '../grammar/parse.ts';
 import type { Args, Flag, Parameter, Spec, Values } from '../grammar/spec.ts';
-import { refuseStranger, type Granted, type RequestContext } from '../policy/request-context.ts';
+import { refuseUnlisted, type Granted, type RequestContext } from '../policy/request-context.ts';
 import type { PolicyVerb } from '../policy/schema.ts';
 
 /** A command that this person may run now. */
@@ -66,7 +66,7 @@ export function verb<P extends Parameters = typeof NONE, F extends Flags = typeo
     parameters,
     flags,
     prepare(context, values, text) {
-      refuseStranger(context, descriptor, `use \`${name}\``);
+      refuseUnlisted(context, descriptor, `use \`${name}\``);
       // The parser gives each parameter and flag the value of its kind.
       return prepare(context, values as Args<P, F>, text);
     },

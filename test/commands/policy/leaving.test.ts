@@ -64,6 +64,17 @@ describe.each<[string, Identity]>([
     }
   });
 
+  it('learns no name or address of a host or person from an error', async () => {
+    savePolicy(OLGA);
+    const probes = ['reboot zzz', 'reboot vaul-01', 'status 10.0.0.170', 'status 10.0.9.9', 'what is wrong'];
+    for (const command of [...probes, 'access zzz status', 'access me reboot zzz']) {
+      await expect(type(anne, command)).rejects.toMatchObject({
+        message: expect.stringMatching(/^(You can't (use|check)|An assistant can't use) [^0-9]*$/),
+      });
+    }
+    expect(await listAudit('command.refused')).toHaveLength(probes.length + 2);
+  });
+
   it('is refused before anything is planned, and the refusal is in the audit log', async () => {
     await expect(type(anne, 'deploy redis')).rejects.toMatchObject({ fix: expect.stringContaining(inventory.file) });
     savePolicy(OLGA);
