@@ -1,7 +1,13 @@
 import { existsSync } from 'node:fs';
-import { loadPartialConfig } from '../config/index.ts';
-import { readOwnEnvironment, readTerminalEnvironment, requirePackage, requireRoot } from '../config/installation.ts';
-import { CommandError, RefusedError } from '../core/errors.ts';
+import { findLogin, loadPartialConfig } from '../config/index.ts';
+import {
+  isPackaged,
+  readOwnEnvironment,
+  readTerminalEnvironment,
+  requirePackage,
+  requireRoot,
+} from '../config/installation.ts';
+import { CommandError, ExternalError, RefusedError } from '../core/errors.ts';
 import { count } from '../core/text.ts';
 import type { Message } from '../presenters/message/message.ts';
 import { runProgram } from '../process/program.ts';
@@ -10,7 +16,7 @@ import type { Setup } from '../setup/context.ts';
 import { diagnose } from '../setup/doctor.ts';
 import { runSetup } from '../setup/index.ts';
 import { parseOptions, parsePerson, type Options } from '../setup/options.ts';
-import { addPerson, removePerson } from '../setup/people.ts';
+import { addPerson, isListed, removePerson } from '../setup/people.ts';
 import { TERMINAL_PROMPTS } from '../setup/prompts.ts';
 import { dropRoot, hasSavedCredentials } from '../setup/users.ts';
 import {
@@ -118,7 +124,11 @@ async function people(args: readonly string[]): Promise<Result> {
 async function takeAccessAway(context: Setup, name: string): Promise<string> {
   const { id, logins } = await removePerson(context, name);
   for (const login of logins) {
-    await removeAssistants(context, login);
+    // The person controls these files, and the policy already refuses the assistants.
+    await removeAssistants(context, login).catch((error: unknown) => {
+      if (!(error instanceof ExternalError)) throw error;
+      context.print(`! Can't remove the assistants' keys of ${login}: ${error.message}`);
+    });
     if (login !== 'root' && (await hasFullSudo(login))) {
       context.print(`! ${login} still has full sudo rights, and so can act as anyone. See docs/approvals.md.`);
     }
@@ -152,6 +162,9 @@ async function assistant(args: readonly string[]): Promise<Result> {
 async function doctor(args: readonly string[]): Promise<Result> {
   if (args.some((word) => word !== '--json')) throw invalid('`doctor` takes no arguments.', 'keybuzz doctor [--json]');
   const environment = readTerminalEnvironment();
+  // `doctor` names people and paths, and logs in to every host.
+  const login = findLogin(environment);
+  if (isPackaged() && process.getuid?.() === 0 && !isListed(login)) await requireAdministrator(login);
   // Root could read files that the worker can't.
   await dropRoot();
   const reply = await diagnose(loadPartialConfig(environment));

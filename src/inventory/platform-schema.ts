@@ -124,7 +124,9 @@ const Hosts = section({
     .default(['185.12.64.1', '185.12.64.2'])
     .describe('DNS servers, in order'),
   sshFrom: sshSources.describe('Addresses and networks that may log in, besides `network` and the orchestrator'),
-  workers: sshSources.describe("Addresses and networks that may use KeyBuzz's SSH key. Empty: all that may log in"),
+  workers: sshSources.describe(
+    "Addresses and networks that may use KeyBuzz's SSH key. If empty: `network`, the orchestrator and `sshFrom`",
+  ),
   manualRestart: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a host, such as vault-01.'), 0)
     .default([])
     .describe('Hosts on which an update only restarts anything if it names them'),

@@ -48,6 +48,16 @@ export function findPerson(login: string): { id: string; slack?: string[]; isTak
   return { id, isTaken: Object.hasOwn(people, id) };
 }
 
+/** True if policy.yaml has this login. False if it doesn't, or if the policy or the settings are invalid. */
+export function isListed(login: string): boolean {
+  try {
+    return findPerson(login).slack !== undefined;
+  } catch (error) {
+    if (error instanceof ConfigError) return false;
+    throw error;
+  }
+}
+
 /** Adds somebody to policy.yaml, or their first Slack ID. Throws ConfigError rather than make the file invalid. */
 async function savePerson(setup: Setup, person: NewPerson): Promise<void> {
   const { login, slackId } = person;
@@ -158,7 +168,12 @@ export async function removePerson(setup: Setup, name: string): Promise<{ id: st
   const [id, { logins }] = found;
   const before = visibleText(readFileSync(policyFile));
   async function save(text: string): Promise<void> {
-    parsePolicy(text, `The policy without ${id}`, listPolicyNames(inventory));
+    const left = parsePolicy(text, `The policy without ${id}`, listPolicyNames(inventory)).people[id];
+    // YAML's merge keys, for example, can define an entry where an edit doesn't find it.
+    if (left !== undefined && left.logins.length + left.slack.length > 0) {
+      const fix = `Delete the logins and Slack IDs of ${id} there yourself.`;
+      throw new ConfigError(`Can't edit the entry of ${id} in ${policyFile}.`, { code: 'KEYBUZZ_POLICY_INVALID', fix });
+    }
     await setup.change(`Remove ${id} from ${policyFile}`, () => saveFile(policyFile, text, PUBLIC));
   }
   try {

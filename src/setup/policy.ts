@@ -19,7 +19,7 @@ export function withPerson(policy: string, id: string, { name, login, slackId }:
   return document.toString({ lineWidth: 0 });
 }
 
-/** The text of a policy without this person's entry. Comments stay, and so do the rules that name the person. */
+/** The text of a policy without this person's entry. Rules that name the person stay. */
 export function withoutPerson(policy: string, id: string): string {
   const document = parseDocument(policy);
   document.deleteIn(['people', id]);

@@ -75,7 +75,7 @@ function buildFunctions(): string {
     ),
     ...branch('setup --approvals', ['self', 'other']),
     ...branch('doctor flags', ['--json']),
-    ...branch('people 1', ['add']),
+    ...branch('people 1', ['add', 'remove']),
     ...branch('assistant 1', ['add']),
     ...branch('completion 1', Object.keys(SHELLS)),
   ];

@@ -143,6 +143,7 @@ sed -i 's|^KEYBUZZ_KNOWN_HOSTS=.*|KEYBUZZ_KNOWN_HOSTS=/srv/ssh/known_hosts|' /et
     await sh(real, BASTION, `sed -i 's/resetBy: .*]/resetBy: [tom]/' ${policy}; SUDO_USER=tom keybuzz runs`);
     expect(await attempt('keybuzz people remove tom')).toMatch(/tom stays.*totp.resetBy.*can no longer.*exit 0$/s);
     expect(await attempt('SUDO_USER=tom keybuzz runs')).toMatch(/not in policy.yaml.*exit 4$/s);
+    expect(await attempt('runuser -u nobody -- sudo keybuzz doctor')).toMatch(/full sudo rights.*exit 4$/s);
     expect(await attempt('keybuzz people remove tim')).toMatch(/tim is not in.*olga.*exit 2$/s);
     await sh(real, BASTION, `cp /srv/policy ${policy}`);
   });
@@ -159,7 +160,9 @@ sed -i 's|^KEYBUZZ_KNOWN_HOSTS=.*|KEYBUZZ_KNOWN_HOSTS=/srv/ssh/known_hosts|' /et
     await sh(real, BASTION, UNATTENDED);
     const after = await sh(real, 'redis-01', `cat ${file}`);
     expect(after).not.toContain(old);
-    expect(after).toContain(`${other} olga at keybuzz\nfrom="10.0.0.0/16,`);
+    expect(after).toContain('# KeyBuzz has replaced this key');
+    expect(after).toContain(`${other} olga at keybuzz\n`);
+    expect(after).toContain('\nfrom="10.0.0.0/16,');
     expect(await attempt(UNATTENDED)).toMatch(/Nothing was changed.*exit 0$/s);
   });
 
