@@ -12,7 +12,7 @@ export async function serveCommands(config: CommandConfig, log: Log): Promise<St
   const channel = { endpoint: config.redis, prefix: config.redisPrefix, warn };
   const stop = serveRequests(channel, (request) => answerRequest(execute, log, request));
   const unwatch = watchCodes(engine, policy, { warn, everyMs: config.sweepMs });
-  const stopAuditing = watchPolicyVersions(engine, policy, warn);
+  const stopAuditing = watchPolicyVersions(engine, policy, { warn, everyMs: config.sweepMs });
   return async () => {
     await Promise.all([stop(), unwatch(), stopAuditing()]);
     await engine.close();

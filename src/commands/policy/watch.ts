@@ -64,7 +64,7 @@ export async function auditPolicy(engine: Pick<Engine, 'recordPolicy'>, { fileHa
 export function watchPolicyVersions(
   engine: Pick<Engine, 'recordPolicy'>,
   policy: () => Policy,
-  warn: ConditionWatch['warn'],
+  { warn, everyMs }: Pick<ConditionWatch, 'warn' | 'everyMs'>,
 ): Closer {
   // Without this, two workers with different files would enter them in turn for ever.
   let entered: string | undefined;
@@ -73,7 +73,7 @@ export function watchPolicyVersions(
     if (current.fileHash !== entered) await auditPolicy(engine, current);
     entered = current.fileHash;
   }
-  return repeat(EVERY_MS, enterIfNew, (error) => warn('could not enter the policy into the audit log', error));
+  return repeat(everyMs, enterIfNew, (error) => warn('could not enter the policy into the audit log', error));
 }
 
 /** Alerts while policy.yaml is invalid. */

@@ -6,10 +6,13 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { createExecute, type Execute, type Identity } from '../../../src/commands/index.ts';
 import { openConfiguredPolicy } from '../../../src/commands/open.ts';
+import { watchPolicyVersions } from '../../../src/commands/policy/watch.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { openEngine, type Engine } from '../../../src/jobs/index.ts';
+import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { createPolicy } from '../../../src/setup/policy.ts';
+import { until } from '../../bot/alert-bench.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { hashScript, inventory as wholeInventory } from '../fakes.ts';
 
@@ -109,5 +112,30 @@ describe('the audit log', () => {
         text: 'Added login mallory as olga. Removed login anne as anne. Removed Slack ID U0ANNE as anne.',
       },
     ]);
+  });
+
+  it('gets a policy from a worker even if no command is given', async () => {
+    const policy = openConfiguredPolicy({ policyFile, inventory }).current;
+    const stop = watchPolicyVersions(engine, policy, { warn: () => undefined, everyMs: 10 });
+    try {
+      await until(async () => (await listAudit('policy.accepted')).length === 1, 'the first entry');
+      savePolicy(OLGA);
+      await until(async () => (await listAudit('policy.accepted')).length === 2, 'the second entry');
+    } finally {
+      await stop();
+    }
+    expect((await listAudit('policy.accepted'))[1]?.text).toContain('Removed login anne as anne.');
+  });
+
+  it('lets people look under a new policy while Redis is full, but not change anything', async () => {
+    const redis = openRedis(parseRedisUrl(server.url));
+    await redis.config('SET', 'maxmemory', '1');
+    try {
+      await expect(type(terminal('olga'), 'runs')).resolves.toMatchObject({ kind: 'runs' });
+      await expect(type(terminal('olga'), 'freeze why')).rejects.toMatchObject({ code: 'KEYBUZZ_REDIS_FULL' });
+    } finally {
+      await redis.config('SET', 'maxmemory', '0');
+      redis.disconnect();
+    }
   });
 });
