@@ -5,7 +5,7 @@ import { IMPORTS, ROOT_PASSWORD, startGalera, stopBootstrapping } from '../../ru
 import { INSTALL_DOCKER, openRunningFleet, type RunningFleet } from '../../running/running-fleet.ts';
 import { attempt, awaitAnswer, CREDENTIALS, markTime, onlySources, readSource, STORE, succeed } from '../backups.ts';
 import { awaitStream, describeStream, expectBinlogExpires } from './binlog.ts';
-import { askRoot, DATA, readData, type Cluster } from './cluster.ts';
+import { ask, askCopy, askRoot, DATA, readData, type Cluster } from './cluster.ts';
 import { describeBackups, describeFlaws, describeLoss, describeRestore, describeSetup } from './faults.ts';
 
 const CONFIG = '/opt/keybuzz/mariadb/conf/my.cnf';
@@ -80,6 +80,35 @@ describe('backups of an adopted MariaDB cluster in containers', () => {
     }
     await awaitStream(cluster);
     await awaitAnswer(real, 'gaps', 'pass', 0);
+  });
+
+  it('is restored past a full copy with rsync that the streamed node has given to another node', async () => {
+    const donor = await awaitStream(cluster);
+    const joiner = donor === 'maria-03' ? 'maria-02' : 'maria-03';
+    await real.sh(
+      joiner,
+      `docker stop -t 60 mariadb; rm ${DATA}/grastate.dat; echo wsrep_sst_donor=${donor} >>${CONFIG}; docker start mariadb`,
+    );
+    await until(joiner, 120_000, () => readData(cluster, joiner).catch(() => undefined), 1_000);
+    await real.sh(joiner, `sed '$d' ${CONFIG} >/tmp/my.cnf; cp /tmp/my.cnf ${CONFIG}`);
+    await ask(cluster, "insert into notes (note) values ('past the copy')");
+    expect(await askCopy(cluster, 'select note from notes order by id desc limit 1', '')).toBe('past the copy');
+  });
+
+  it('keeps its stream if a dump starts while the streamed node is briefly a donor', async () => {
+    const streamed = await awaitStream(cluster);
+    const readPid = () => real.sh(STORE, 'pgrep -x mariadb-binlog');
+    const readConnections = async () =>
+      Number((await askRoot(cluster, "show global status like 'Connections'", streamed)).split('\t')[1]);
+    const pid = await readPid();
+    await askRoot(cluster, 'set global wsrep_desync = on', streamed);
+    await real.sh(STORE, 'systemctl start --no-block keybuzz-backup@mariadb');
+    // By then the dump has seen that the node is not in sync.
+    const enough = (await readConnections()) + 20;
+    await until('the dump', 60_000, async () => (await readConnections()) >= enough || undefined, 2_000);
+    await askRoot(cluster, 'set global wsrep_desync = off', streamed);
+    await real.sh(STORE, 'systemctl start keybuzz-backup@mariadb');
+    expect(await readPid()).toBe(pid);
   });
 
   describeStream(() => cluster);

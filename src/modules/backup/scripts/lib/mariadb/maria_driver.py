@@ -6,12 +6,11 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from dumps import LISTED_MAX, DumpDriver, find_last_filled
-from maria_client import list_synced
 from maria_copy import ADMIN, Copy
 from maria_dump import dump_node
 from maria_relay import is_damaged
 from maria_series import find_live, list_chains, list_series, list_windows, remove_unneeded
-from maria_stream import await_stream, read_state, stream
+from maria_stream import await_stream, list_dumpable, read_state, stream
 from snapshots import Snapshot
 from store import BackupError, count, format_flag, format_time, is_running, list_names, locked
 
@@ -93,7 +92,7 @@ class MariadbDriver(DumpDriver):
 
     def dump(self, source, directory):
         """Starts over on the next node if one dies, or a change of the schema aborts its dump."""
-        synced = list_synced(source)
+        synced = list_dumpable(source)
         streamed = await_stream(source, synced)
         *nodes, last = [*streamed, *sorted(synced, key=lambda node: node not in streamed)]
         for node in nodes:

@@ -56,8 +56,13 @@ def is_damaged(path):
 
 
 def read_events(chain):
-    """Each file starts with its format, and ends with the name of the next. Only the very last event may be cut off."""
+    """Yields the events after the dump. Raises DamageError if a file lacks something that the stream had received.
+
+    A whole file usually ends with a ROTATE event. But the donor of a full copy writes that event without a time, and
+    mariadb-binlog then drops it. For such a file, the size in the index shows whether it is whole.
+    """
     number, start = chain.snapshot.notes["position"]
+    sizes, confirmed = chain.series.index["sizes"], chain.series.index["confirmed"]
     for path in chain.paths:
         require_room(path.stat().st_size, "a copy")
         with open(path, "rb") as file:
@@ -65,8 +70,12 @@ def read_events(chain):
             while event := read_event(file):
                 yield event
                 end, kind = file.seek(max(start, file.tell())), event[1]
-        if kind != ROTATE and (path != chain.paths[-1] or [number, end] < chain.series.index["confirmed"]):
-            raise DamageError
+        # The size in the index is final once the index has a later file.
+        is_whole = kind == ROTATE or (str(number + 1) in sizes and end >= sizes[str(number)])
+        if not is_whole:
+            if [number, end] < confirmed:
+                raise DamageError
+            return
         number, start = number + 1, 0
 
 

@@ -119,6 +119,19 @@ def stream(source):
         raise
 
 
+def list_dumpable(source):
+    """Returns the synced nodes. It waits a while for the streamed node, which leaves them while it is a donor."""
+
+    def list_with_streamed():
+        nodes, series = list_synced(source), find_live(source)
+        return (not series or any(identify(node) == series.index["identity"] for node in nodes)) and nodes
+
+    with suppress(BackupError):
+        if nodes := wait_for(SILENT_SECONDS, list_with_streamed):
+            return nodes
+    return list_synced(source)
+
+
 def await_stream(source, nodes):
     """Returns `{node: series}` for the streamed node, or `{}`: a dump is useful even without a stream."""
 
