@@ -64,8 +64,9 @@ function whyClosed(state: RunState, decision: Decision, nowMs: number): RefusedE
       return refused('KEYBUZZ_APPROVAL_VOIDED', `${approval.reason}.`, 'A new approval request will follow.');
     case 'expired':
     case 'pending':
-      if (approval.decision === 'pending' && state.status !== 'ended' && nowMs < Date.parse(approval.expiresAt)) {
-        return undefined;
+      if (approval.decision === 'pending' && nowMs < Date.parse(approval.expiresAt)) {
+        if (state.status !== 'ended') return undefined;
+        return refused('KEYBUZZ_NOTHING_TO_APPROVE', 'This run has already ended.', seeStatus(runId));
       }
       return refused('KEYBUZZ_APPROVAL_EXPIRED', 'The approval request has expired.', startAgain(state.command));
   }
