@@ -62,7 +62,11 @@ describe('a proposal', () => {
   it('is refused if the policy has begun to require a second person', async () => {
     const { runId } = await propose('restart', RESTART);
     site.writePolicy(LOOSEST.replace('self: confirm', 'self: never').replace('approvals: 0', 'approvals: 1'));
-    const run = await site.follow(site.type(OLGA, `approve ${runId}`), isOver);
+    // A worker refuses the run as soon as it looks at it again, which may be before the confirmation or after it.
+    await site.type(OLGA, `approve ${runId}`).catch((error: unknown) => {
+      expect(error).toMatchObject({ message: 'This run has already ended.' });
+    });
+    const run = await site.real.when({ runId }, isOver);
     expect(describeOutcome(run)).toContain('refused: policy.yaml now requires more approvals');
   });
 
@@ -128,13 +132,13 @@ describe('a log', () => {
 });
 
 describe('a session', () => {
-  it('can only read once its login is removed from the policy', async () => {
+  it('can do nothing once its login is removed from the policy', async () => {
     site.writePolicy(LOOSEST.replace(`[${OLGA}]`, '[]'));
-    expect(await call('status', { module: 'redis' })).toMatchObject({ outcome: 'ok' });
+    expect(await call('status', { module: 'redis' })).toMatchObject(failure(/not in policy.yaml/));
     expect(await call('propose_restart', RESTART)).toMatchObject(failure(/not in policy.yaml/));
     expect(await call('logs', { run: 'redis-01', step: 'app' })).toMatchObject(failure(/not in policy.yaml/));
     const { tools } = await site.assistant.client.listTools();
-    expect(tools.map(({ name }) => name).join(' ')).toBe('status plan runs alerts apps disk services inventory');
+    expect(tools).toEqual([]);
     await call('alerts');
     expect(site.assistant.stderr()).toBe('');
   });
