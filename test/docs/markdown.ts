@@ -27,6 +27,14 @@ export function listShellBlocks(page: string): string[] {
   return [...fenced, ...(page.replace(FENCED, '').match(INDENTED) ?? [])];
 }
 
+/** The first fenced block of a page below docs/ that contains this text, so that a test can run it as printed. */
+export function readBlock(page: string, text: string): string {
+  const blocks = [...read(join('docs', page)).matchAll(FENCED)].map(([, , code = '']) => code);
+  const found = blocks.find((code) => code.includes(text));
+  if (found === undefined) throw new Error(`No block of code in docs/${page} contains ${text}.`);
+  return found;
+}
+
 /** The targets of the relative links and images. */
 export function listLinks(page: string): string[] {
   return withoutBlocks(page).match(/(?<=\]\()(?!https?:)[^)]+/g) ?? [];

@@ -1,13 +1,11 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { approveCommand } from '../../../src/presenters/run/plan.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
+import { read, readBlock } from '../../docs/markdown.ts';
 import { openFleet, type Fleet } from '../host/fleet.ts';
 import { APT_INSTALL, deliverPackage, FOUND_INVENTORY, prepareBastion, write } from '../package/bastion.ts';
 import { describeRun, onlySources, sh, STORE, SUCCEEDED } from './backups.ts';
-
-const ROOT = join(import.meta.dirname, '../../..');
 
 export const ORCHESTRATOR = 'install-01';
 /** It stands in for a store outside the fleet. */
@@ -29,20 +27,12 @@ mkdir /srv/far
 echo "far:{SHA}$(printf %s '${OFF_SITE_PASSWORD}' | openssl sha1 -binary | base64)" >/srv/far/.htpasswd
 systemd-run --unit far restic-rest-server --append-only --path /srv/far --listen :8100`;
 
-/** The first block of code in a page of docs/ that contains this text. */
-function readBlock(page: string, text: string): string {
-  const blocks = readFileSync(join(ROOT, 'docs', page), 'utf8').matchAll(/^```\w*\n(.*?)^```/gms);
-  const block = [...blocks].find(([, code]) => code?.includes(text))?.[1];
-  if (block === undefined) throw new Error(`No code in ${page} has ${text}.`);
-  return block.replaceAll('apt install', INSTALL);
-}
-
 /** Slack is out of reach, so the bot only waits for it. One-time codes and the monitor are off. */
 function install(fleet: Fleet, platform: string): string {
   const hosts = fleet.hosts.map(({ name }) => name);
   return [
     prepareBastion(fleet, hosts),
-    write(FOUND_INVENTORY, readFileSync(join(ROOT, 'inventory/servers.tsv'), 'utf8')),
+    write(FOUND_INVENTORY, read('inventory/servers.tsv')),
     write(join(FOUND_INVENTORY, '../platform.yaml'), platform),
     `${APT_INSTALL} /srv/keybuzz_*.deb`,
     // It fails for the hosts that aren't booted.
@@ -117,7 +107,9 @@ export function operate(fleet: Fleet): Orchestrated {
     },
     async recover(sheet) {
       await prepareHosts(fleet);
-      const script = readBlock('restore/everything.md', 'restore keybuzz').replace(/restore keybuzz$/m, '$& <&3');
+      const script = readBlock('restore/everything.md', 'restore keybuzz')
+        .replace('apt install', INSTALL)
+        .replace(/restore keybuzz$/m, '$& <&3');
       return asRoot(`cd /srv; exec 3<&0 </dev/null\n${script}`, sheet);
     },
   };

@@ -4,9 +4,9 @@ import { loadInventory, select, type Host } from '../../../src/inventory/index.t
 import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Step } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
+import { readBlock } from '../../docs/markdown.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
-import { readPortsCommands } from './ports-page.ts';
 import { baseWith, TEST_PLATFORM, type BaseDeployment } from './deployment.ts';
 
 /** This host gets the firewall of each kind of node in turn. */
@@ -191,7 +191,7 @@ export function describeClusterPorts(
         answer: 'fail',
         text: "A rule that KeyBuzz did not add opens the cluster's port 26379 to 10.0.0.0/16 (redis-01)",
       });
-      await ask(TARGET, readPortsCommands('ufw deny'));
+      await ask(TARGET, readBlock('ports.md', 'ufw deny'));
       expect((await readFirewall())?.answer).toBe('pass');
       expect(await listAdmitted('26379/tcp', ['10.0.0.161'])).toEqual([]);
       expect(await listAdmitted('9200/tcp', ['10.0.0.161'])).toEqual(['10.0.0.161']);

@@ -4,13 +4,13 @@ import { createBase } from '../../../src/modules/base/index.ts';
 import { createInventory } from '../../../src/modules/inventory/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { defineModule } from '../../../src/modules/shared/define-module.ts';
+import { readBlock } from '../../docs/markdown.ts';
 import { startDns } from '../host/dns.ts';
 import { ensureContainerImage } from '../host/image.ts';
 import { until } from '../host/process.ts';
 import { fleetSettings } from '../host/settings.ts';
 import { openInProcess, type InProcess } from '../in-process.ts';
 import { describeLong } from '../long.ts';
-import { readPortsCommands } from './ports-page.ts';
 import { IMAGE, INSTALL_DOCKER } from '../running/running-fleet.ts';
 import { OWN_ADDRESS, TEST_PLATFORM } from './deployment.ts';
 
@@ -79,7 +79,7 @@ describeLong("a cluster's port that a container publishes on the private address
   });
 
   it('is closed to all but the nodes by the rule in the docs, also after a reboot', async () => {
-    await sh(NODE, readPortsCommands('NODES='));
+    await sh(NODE, readBlock('ports.md', 'NODES='));
     expect([(await readCheck())?.answer, await admitsPeer()]).toEqual(['pass', true]);
     await real.fleet.reboot(NODE);
     await untilListening();

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { readBlock } from '../../docs/markdown.ts';
 import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
 import { command, interrupt, runFailover } from '../operator.ts';
-import { readPortsCommands } from '../base/ports-page.ts';
 import { askRoot, expectAdopted, expectRefused, IMPORTS, listFindings, startGalera, readStarts } from './mariadb.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -35,7 +35,7 @@ describe('MariaDB in the containers of the running fleet', () => {
 
   // The failover and the drill below then rejoin a node through this rule, by IST and by SST.
   it('no longer warns of its open ports once each node has the firewall rule of the docs', async () => {
-    await Promise.all(servers.map((host) => real.sh(host, readPortsCommands('NODES='))));
+    await Promise.all(servers.map((host) => real.sh(host, readBlock('ports.md', 'NODES='))));
     expect(await listFindings(real, 'mariadb')).toEqual(['restart-safe: fail']);
   });
 
