@@ -74,6 +74,9 @@ function runSsh(target: SshTarget, input: string, login: string[], variables = {
     User: target.user,
     BatchMode: 'yes',
     ControlPath: 'none',
+    // Root's SSH configuration may forward an agent or ports, and after a break-in the host may be hacked.
+    ForwardAgent: 'no',
+    ClearAllForwardings: 'yes',
     StrictHostKeyChecking: 'yes',
     UpdateHostKeys: 'no',
     UserKnownHostsFile: findPath('KEYBUZZ_KNOWN_HOSTS'),
@@ -90,9 +93,10 @@ function runAsOperator({ environment }: Setup, target: SshTarget, input: string)
   return ssh(target.host).catch(() => ssh(target.address));
 }
 
-/** Runs a script with KeyBuzz's key and no other. */
-function runAsWorker(target: SshTarget, input: string): Promise<string> {
-  return runSsh(target, input, ['-Fnone', '-oIdentitiesOnly=yes', '-i', findPath('KEYBUZZ_SSH_KEY'), target.address]);
+/** Runs a script with one of these private key files, and with no other key. */
+function runWithKeys(files: readonly string[], target: SshTarget, input: string): Promise<string> {
+  const identities = files.flatMap((file) => ['-i', file]);
+  return runSsh(target, input, ['-Fnone', '-oIdentitiesOnly=yes', ...identities, target.address]);
 }
 
 /**
@@ -118,8 +122,11 @@ async function assembleKeyScript(inventory: Inventory, mode: 'check' | 'apply'):
 
 async function writeKey(setup: Setup, inventory: Inventory, targets: readonly SshTarget[]): Promise<void> {
   const script = await assembleKeyScript(inventory, 'apply');
+  // The key that is being replaced may be the only way in, for example when install-01 was restored from a backup.
+  const key = findPath('KEYBUZZ_SSH_KEY');
+  const keys = [key, `${key}.old`].filter((file) => existsSync(file));
   await onEach(targets, (target) =>
-    runAsWorker(target, script)
+    runWithKeys(keys, target, script)
       .catch(() => runAsOperator(setup, target, script))
       .catch((error: unknown) => {
         if (!(error instanceof ExternalError)) throw error;
@@ -138,11 +145,12 @@ async function copyKnownHosts(setup: Setup): Promise<void> {
 
 /** The hosts that refuse KeyBuzz's key, still have an old key, or accept the key from other addresses than they should. */
 async function listOutdated(inventory: Inventory, enrolled: readonly SshTarget[]): Promise<readonly SshTarget[]> {
-  // In a dry run.
-  if (!existsSync(findPath('KEYBUZZ_SSH_KEY'))) return enrolled;
+  const key = findPath('KEYBUZZ_SSH_KEY');
+  // A dry run has not created the key.
+  if (!existsSync(key)) return enrolled;
   const script = await assembleKeyScript(inventory, 'check');
   const outdated = await onEach(enrolled, (target) =>
-    runAsWorker(target, script).then(
+    runWithKeys([key], target, script).then(
       () => [],
       () => [target],
     ),

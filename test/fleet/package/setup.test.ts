@@ -166,6 +166,14 @@ sed -i 's|^KEYBUZZ_KNOWN_HOSTS=.*|KEYBUZZ_KNOWN_HOSTS=/srv/ssh/known_hosts|' /et
     expect(await attempt(UNATTENDED)).toMatch(/Nothing was changed.*exit 0$/s);
   });
 
+  it("replaces a deleted key with root's own SSH access, and forwards no agent to the hosts", async () => {
+    await sh(real, 'redis-01', write('/root/.ssh/rc', 'echo "agent: ${SSH_AUTH_SOCK:-none}" >>/srv/logins'));
+    await sh(real, BASTION, `${write('/root/.ssh/config', 'ForwardAgent yes')}\nrm /etc/keybuzz/id_ed25519`);
+    expect(await attempt('ssh-agent keybuzz setup --yes')).toMatch(/Works on 3 hosts.*exit 0$/s);
+    expect(await sh(real, 'redis-01', 'rm /root/.ssh/rc; sort -u /srv/logins')).toBe('agent: none');
+    await sh(real, BASTION, 'rm /root/.ssh/config');
+  });
+
   it('lets a second worker use the key, until hosts.workers names other addresses, and never locks itself out', async () => {
     const platform = '/etc/keybuzz/inventory/platform.yaml';
     await sh(real, 'redis-02', write('/root/key', await real.asRoot('cat /etc/keybuzz/id_ed25519'), '600'));
