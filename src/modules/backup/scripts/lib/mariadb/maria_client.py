@@ -96,7 +96,8 @@ class Client:
     def load(self, path):
         """Returns the errors of the statements that have failed."""
         with (
-            subprocess.Popen(["sed", KEEP_DATES, path], stdout=subprocess.PIPE) as sed,
+            open(path, "rb") as dump,
+            subprocess.Popen(["sed", KEEP_DATES], stdin=dump, stdout=subprocess.PIPE, **NOBODY) as sed,
             open(os.devnull, "wb") as output,
         ):
             return self.run(("mariadb", *CLIENT, *LOAD), sed.stdout, output)
