@@ -4,6 +4,7 @@ import { startHetznerSandbox, type HetznerSandbox } from '../../../sandbox/hetzn
 import { startSlackSandbox, type SlackSandbox } from '../../../sandbox/slack/index.ts';
 import { generateSshKey } from '../../../sandbox/ssh-key.ts';
 import { quoteAll } from '../../../src/core/quote.ts';
+import { readBlock } from '../../docs/markdown.ts';
 import { startAssistant } from '../../mcp/client.ts';
 import { messageWith, readable } from '../../helpers/slack/messages.ts';
 import { sh } from '../backup/backups.ts';
@@ -30,11 +31,14 @@ import {
   SUDO,
   tryKey,
   USE_OLD_PORT,
+  WORKERS_REDIS_CLI,
   write,
 } from './bastion.ts';
 
 const HOSTS = Object.keys({ ...SERVERS, ...PROXIES });
 const HELLO = /hello \d{4}-\d{4}/;
+
+const asOlga = (commands: string) => quoteAll(['runuser', '-u', 'olga', '--', 'bash', '-ec', commands]);
 
 const BREAK_DOCKER = write('/usr/local/bin/docker', '#!/bin/sh\n[ "$1" != stop ] && exec /usr/bin/docker "$@"', '755');
 
@@ -119,10 +123,11 @@ describe('the first day, on an install-01 without Node', () => {
     expect(await describeAll()).toEqual(before);
   });
 
-  it('replaces a deleted SSH key on every host, so that the old key no longer logs in', async () => {
-    await sh(real, BASTION, 'install -m 600 /etc/keybuzz/id_ed25519 /srv/stolen; rm /etc/keybuzz/id_ed25519');
+  it('replaces a stolen SSH key on every host as the docs say, even if root has no SSH key of its own', async () => {
+    await sh(real, BASTION, 'install -m 600 /etc/keybuzz/id_ed25519 /srv/stolen; rm /root/.ssh/id_ed25519');
     expect(await tryKey(real, '/srv/stolen', 'redis-01')).toBe('redis-01');
-    expect(await real.asRoot(`${SUDO} keybuzz setup --yes`)).toContain('Works on 6 hosts');
+    const commands = asOlga(readBlock('incidents/break-in.md', 'id_ed25519'));
+    expect((await converse(real.fleet, commands, [[/SSH key to 6 hosts/, '\r']])).screen).toContain('Works on 6 hosts');
     for (const host of [...HOSTS, BASTION]) {
       expect(await tryKey(real, '/srv/stolen', host)).toContain('Permission denied');
     }
@@ -189,6 +194,24 @@ ls hack*`;
     }
     expect(await listRuns()).toBe(runs);
     expect(await sh(real, BASTION, 'keybuzz doctor')).toContain('✓ isolation');
+  });
+
+  it('deletes what a hacked bot has left in Redis as the docs say, and keeps the runs and the audit log', async () => {
+    const follow = (text: string) => sh(real, BASTION, asOlga(readBlock('incidents/break-in.md', text)));
+    const planted = `$'{keybuzz}:interaction:planted\\n"by the bot'`;
+    const request = await real.asRoot(`${SUDO} keybuzz restart redis-03 redis`);
+    const [, forged] = /approve (\S+)/.exec(request) ?? [];
+    expect(await follow('systemctl stop')).toContain(forged);
+    await sh(real, BASTION, `${SUDO} keybuzz cancel ${forged}`);
+    await sh(real, BASTION, `${WORKERS_REDIS_CLI} set ${planted} 1`);
+
+    await follow('redis-cli');
+    expect(await sh(real, BASTION, `${WORKERS_REDIS_CLI} exists ${planted}`)).toBe('0');
+    expect(await follow('systemctl stop')).toContain('deploy redis');
+    expect(await real.asRoot(`${SUDO} keybuzz setup`)).toContain('KeyBuzz is set up');
+    await real.succeed('services redis-01');
+    expect(await real.type(`runs ${forged}`)).toMatch(/^cancelled/);
+    expect(await sh(real, BASTION, `${SUDO} keybuzz audit verify`)).toContain('intact');
   });
 
   it('has only units that systemd rates as well protected', async () => {
