@@ -12,6 +12,7 @@ import { createFile, readText } from './files.ts';
 import { DEFAULT_PATHS, findPath, usesAgent } from './settings.ts';
 
 export const WORKER_USER = 'keybuzz';
+const WORKER_HOME = '/var/lib/keybuzz-worker';
 /** Reads backups for `restore keybuzz`. This user owns no other file, and runs no other process. */
 export const RESTORE_USER = 'keybuzz-restore';
 export const WORKER_ONLY = { mode: 0o600, owner: WORKER_USER };
@@ -36,22 +37,37 @@ export async function dropRoot(): Promise<void> {
   process.setuid?.(WORKER_USER);
 }
 
-/** Creates the users of the worker, the bot and `restore keybuzz`. */
-export async function repairUsers({ change }: Pick<Setup, 'change'>): Promise<void> {
-  const homes = {
-    [WORKER_USER]: ['--home-dir', '/var/lib/keybuzz-worker', '--create-home'],
-    [BOT_USER]: ['--home-dir', '/nonexistent'],
-    [RESTORE_USER]: ['--home-dir', '/nonexistent'],
-  };
+/**
+ * Creates the users of the worker, the bot and `restore keybuzz`.
+ *
+ * useradd could also create the group and the home, but it writes the user first. If it was killed in between, the next
+ * `setup` would find the user and never add the rest. So the group comes before the user, and the home is checked each time.
+ */
+export async function repairUsers(setup: Pick<Setup, 'change'>): Promise<void> {
+  const homes = { [WORKER_USER]: WORKER_HOME, [BOT_USER]: '/nonexistent', [RESTORE_USER]: '/nonexistent' };
   for (const [user, home] of Object.entries(homes)) {
     if ((await findUser(user)) !== undefined) continue;
-    const args = ['--system', '--user-group', '--shell', '/usr/sbin/nologin', ...home, user];
-    await change(`Create the user ${user}`, () => runProgram('useradd', args));
+    await setup.change(`Create the user ${user}`, async () => {
+      // With --force, a group that exists is no error.
+      await runProgram('groupadd', ['--system', '--force', user]);
+      await runProgram('useradd', [
+        '--system',
+        '--gid',
+        user,
+        '--shell',
+        '/usr/sbin/nologin',
+        '--home-dir',
+        home,
+        user,
+      ]);
+    });
   }
+  // An installation from a Git clone may have given the worker another home, which is not ours to change.
+  if ((await findUser(WORKER_USER))?.home === WORKER_HOME) await repairWorkerDirectory(setup, WORKER_HOME);
 }
 
 /** Makes it a directory that only the worker can enter. */
-export async function repairWorkerDirectory({ change }: Setup, directory: string): Promise<void> {
+export async function repairWorkerDirectory({ change }: Pick<Setup, 'change'>, directory: string): Promise<void> {
   const stat = tryStat(directory);
   if (stat !== undefined && stat.uid === (await findUser(WORKER_USER))?.uid) return;
   const args = ['-d', '-m', '700', '-o', WORKER_USER, '-g', WORKER_USER, directory];

@@ -95,6 +95,13 @@ describe('setup changes nothing', () => {
 });
 
 describe('setup', () => {
+  it('leaves no user without its group if it is cut off between the two', async () => {
+    // A mount point can't be replaced. So the write of /etc/group fails, just as if the program had been killed there.
+    expect(await attempt(`mount --bind /etc/group /etc/group; ${UNATTENDED}`)).toMatch(/add failed.*exit 1$/s);
+    await sh(real, BASTION, 'umount /etc/group; rm -r /etc/keybuzz');
+    expect(await real.asRoot('getent passwd keybuzz')).toBe('');
+  });
+
   it('completes after it was killed again and again, and adds its key once', async () => {
     await attempt(`for tenths in $(seq 5 2 200); do
       SUDO_USER=olga timeout -s KILL $((tenths / 10)).$((tenths % 10)) ${UNATTENDED.replace(SUDO, '')} && break; done`);
