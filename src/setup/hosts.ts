@@ -146,7 +146,7 @@ async function copyKnownHosts(setup: Setup): Promise<void> {
 /** The hosts that refuse KeyBuzz's key, still have an old key, or accept the key from other addresses than they should. */
 async function listOutdated(inventory: Inventory, enrolled: readonly SshTarget[]): Promise<readonly SshTarget[]> {
   const key = findPath('KEYBUZZ_SSH_KEY');
-  // A dry run has not created the key.
+  // KeyBuzz's SSH key can only be missing in a dry run, which creates no files.
   if (!existsSync(key)) return enrolled;
   const script = await assembleKeyScript(inventory, 'check');
   const outdated = await onEach(enrolled, (target) =>

@@ -48,7 +48,7 @@ export async function repairUsers(setup: Pick<Setup, 'change'>): Promise<void> {
   for (const [user, home] of Object.entries(homes)) {
     if ((await findUser(user)) !== undefined) continue;
     await setup.change(`Create the user ${user}`, async () => {
-      // With --force, a group that exists is no error.
+      // With --force, groupadd also succeeds if an interrupted `setup` has already created the group.
       await runProgram('groupadd', ['--system', '--force', user]);
       await runProgram('useradd', [
         '--system',
