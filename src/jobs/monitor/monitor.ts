@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
@@ -38,8 +39,11 @@ interface MonitorOptions {
   only: readonly string[] | undefined;
 }
 
-/** Modules that one worker checks at the same time. */
-const MODULES_AT_ONCE = 2;
+/**
+ * The most jobs that one module can have at once: a check that hangs, and the next job, which finds the lease taken and
+ * ends. A worker has this many slots for every module, so no module waits for another.
+ */
+const JOBS_PER_MODULE = 2;
 /** Slow modules are checked once in this many intervals. */
 const SLOW_PACE = 4;
 /** Checks start up to this share of their interval late, so that modules aren't all checked at once. */
@@ -261,9 +265,11 @@ export async function startMonitor(
   );
   if (monitored.length === 0) return stopScheduling;
   const stop = new AbortController();
+  // Every job adds a listener.
+  setMaxListeners(0, stop.signal);
   const close = consume<Monitored>(endpoint, store.prefix, {
     name: 'monitor',
-    concurrency: MODULES_AT_ONCE,
+    concurrency: JOBS_PER_MODULE * context.modules.length,
     async handle(due) {
       try {
         await monitorOnce(context, alerts, due, stop.signal);
