@@ -76,17 +76,17 @@ export async function answerRequest(execute: Execute, log: Logger, request: stri
 
 /** Without a sign of a worker for this long, the request is sent again: its worker may have died. */
 const PATIENCE_MS = 4000;
-/** Long enough for a restart of the worker, and too short for a forgotten command to surprise anyone. */
-export const WAIT_MINUTES = 2;
 
 interface Waiting {
+  /** True once the command is too old to run. The request is then withdrawn. */
+  isExpired(): boolean;
   /** Called once, if no worker responds. */
   onWait(): void;
   /** Ends the wait for a worker, with the signal's reason. */
   signal: AbortSignal;
 }
 
-/** Has a worker execute a command. Throws what the command throws, or BusyError if no worker responds in time. */
+/** Has a worker execute a command. Throws what the command throws, or BusyError if it expires before a worker responds. */
 export type ExecuteRemotely = (text: string, caller: SlackCaller, waiting: Waiting) => Promise<Reply>;
 
 /** Sends a request once. `response` is undefined if no worker is on it. */
@@ -122,12 +122,12 @@ export function createRemoteExecute(client: CommandClient, clock: Clock = system
   return async (text, caller, waiting) => {
     const request = JSON.stringify({ text, caller });
     let queued = 0;
-    for (let waitedMs = 0; waitedMs < WAIT_MINUTES * 60_000; waitedMs += PATIENCE_MS) {
+    for (let attempt = 1; !waiting.isExpired(); attempt += 1) {
       const { isNew, response } = await exchange(client, clock, request);
       if (response !== undefined) return decode(response);
       if (isNew) queued += 1;
       waiting.signal.throwIfAborted();
-      if (waitedMs === 0) waiting.onWait();
+      if (attempt === 1) waiting.onWait();
     }
     const wasNeverTaken = (await client.withdraw(request)) && queued <= 1;
     const message = wasNeverTaken

@@ -54,7 +54,7 @@ export async function openSite(policy: string) {
   const worker = await real.start('worker', environment);
   const { engine, execute } = await openCommands({ config: loadTerminalConfig(environment), warn: () => undefined });
   const client = openCommandClient({ endpoint: parseRedisUrl(toBotUrl(real.redis.url)), prefix: 'keybuzz' });
-  const waiting = { onWait: () => undefined, signal: new AbortController().signal };
+  const waiting = { isExpired: () => false, onWait: () => undefined, signal: new AbortController().signal };
 
   const type = (login: string, text: string) =>
     execute(text, { identity: { via: 'terminal', login }, channel: '', interaction: randomUUID() });

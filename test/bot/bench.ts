@@ -70,7 +70,25 @@ export async function openBot(
     slack.waitFor(() => slack.messages('#ops').find((each) => readable(each).includes(text)));
   const waitForReply = (person: string, text: string) =>
     slack.waitFor(() => slack.ephemerals(person).find((each) => JSON.stringify(each).includes(text)));
+  const directMessageWith = (text: string) =>
+    slack.waitFor(() =>
+      slack
+        .channels()
+        .flatMap(({ id, is_im: isDirect }) => (isDirect ? slack.messages(id) : []))
+        .find((each) => readable(each).includes(text)),
+    );
   const operator = slack.person('operator');
   const connection = { health: () => health, log: () => lines.join('') };
-  return { slack, engine, executed, latencies, close, messageWith, waitForReply, operator, connection };
+  return {
+    slack,
+    engine,
+    executed,
+    latencies,
+    close,
+    messageWith,
+    directMessageWith,
+    waitForReply,
+    operator,
+    connection,
+  };
 }

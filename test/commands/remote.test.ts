@@ -39,9 +39,12 @@ describe('a command that the bot sends to a worker', () => {
     await server.stop();
   });
 
-  /** `sleep` takes the place of waiting for a worker. */
-  const send = (sleep?: () => Promise<void>, signal = new AbortController().signal) =>
-    createRemoteExecute(client, { ...systemClock, ...(sleep && { sleep }) })('help', CALLER, { onWait, signal });
+  /** `sleep` takes the place of waiting for a worker. The command expires after it was sent three times. */
+  function send(sleep?: () => Promise<void>, signal = new AbortController().signal) {
+    let attempts = 0;
+    const waiting = { isExpired: () => (attempts += 1) > 3, onWait, signal };
+    return createRemoteExecute(client, { ...systemClock, ...(sleep && { sleep }) })('help', CALLER, waiting);
+  }
   const serve = (execute: Execute) =>
     serveRequests({ endpoint: parseRedisUrl(server.url), prefix, warn: () => undefined }, (request) =>
       answerRequest(execute, pino({ level: 'silent' }), request),

@@ -2,6 +2,7 @@ import { SocketModeReceiver, type App, type Logger } from '@slack/bolt';
 import * as z from 'zod';
 import type { Clock } from '../../core/clock.ts';
 import { ExternalError } from '../../core/errors.ts';
+import { watchProcessPause } from '../../core/process-pause.ts';
 import type { Secret } from '../../core/secret.ts';
 import { slackError } from './slack-errors.ts';
 
@@ -96,6 +97,23 @@ function refusedBy(reason: string): ExternalError {
 }
 
 /**
+ * Tells whether a socket's frames are stale. They are once this process was paused for longer than a connection
+ * survives: the frames have then waited in the kernel's buffer for an unknown time, and a slash command has no timestamp.
+ * Slack has already told the person that such a command failed.
+ */
+function watchStaleness(): { isStale(): boolean; stop(): void } {
+  let wasPaused = watchProcessPause(SERVER_PING_TIMEOUT_MS);
+  return {
+    isStale() {
+      if (wasPaused()) return true;
+      wasPaused = watchProcessPause(SERVER_PING_TIMEOUT_MS);
+      return false;
+    },
+    stop: () => void wasPaused(),
+  };
+}
+
+/**
  * Connects once. A disconnect frame doesn't close the socket at once, as it would with Bolt: an ack must go over the
  * socket that brought the envelope, so pending ones are sent first. Throws what `apps.connections.open` throws, or
  * ExternalError.
@@ -116,7 +134,12 @@ export async function openSocket(parts: SocketOptions, app: App): Promise<Socket
   client.removeAllListeners('ws_message');
   let refusal = '';
   let isOpen = false;
+  const staleness = watchStaleness();
   client.on('ws_message', (data: unknown, isBinary: boolean) => {
+    if (staleness.isStale()) {
+      leave('lost');
+      return;
+    }
     const { type, reason = 'unknown', envelope_id, num_connections } = parseFrame(data);
     // The next frame may be read before start() resolves.
     if (type === 'hello') isOpen = true;
@@ -137,12 +160,14 @@ export async function openSocket(parts: SocketOptions, app: App): Promise<Socket
   });
   for (const event of ['close', 'disconnected']) {
     client.on(event, () => {
+      staleness.stop();
       leave('lost');
       acked();
     });
   }
 
   const isInTime = await atMost(clock, OPEN_DEADLINE_MS, client.start()).catch((error: unknown) => {
+    staleness.stop();
     // The SDK rejects with nothing when the socket closes before Slack's hello.
     throw error instanceof Error ? error : refusedBy(refusal || 'no hello');
   });

@@ -69,7 +69,9 @@ async function recordMention(
   // Everyone may read the answer, in the thread of the question.
   const { channel, user: userId = '', ts, thread_ts: thread = ts } = event;
   const teamId = event.user_team ?? event.team ?? team_id;
-  const interaction: Interaction = { key, userId, teamId, channel, thread, text: given.text };
+  // Slack delivers an event again for minutes. The `ts` of a message is its time, in seconds since the epoch.
+  const typed = given.isRetry ? { typedAtMs: Number(ts) * 1000 } : {};
+  const interaction: Interaction = { key, userId, teamId, channel, thread, text: given.text, ...typed };
   const failure = await persistInteraction(parts, interaction);
   if (failure === undefined) return;
   const cause = failure.isRedisReply === true ? failure.text : "KeyBuzz can't reach its database.";

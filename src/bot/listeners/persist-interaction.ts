@@ -18,12 +18,15 @@ export interface PersistContext {
   logger: Logger;
 }
 
-/** The Redis write before an ack. A timeout has its own text, since the write may still succeed. */
+/**
+ * The Redis write before an ack. `typedAtMs` defaults to now. A timeout has its own text, since the write may still
+ * succeed.
+ */
 export async function persistInteraction(
   { engine, clock, logger }: PersistContext,
   interaction: Interaction,
 ): Promise<PersistFailure> {
-  const parsed = Interaction.safeParse(interaction);
+  const parsed = Interaction.safeParse({ typedAtMs: clock.nowMs(), ...interaction });
   if (!parsed.success) {
     logger.warn({ failure: z.prettifyError(parsed.error) }, "can't read an interaction");
     return { text: "Slack sent something that KeyBuzz can't read. Nothing was done." };

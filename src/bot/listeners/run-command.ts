@@ -1,10 +1,10 @@
 import type { Logger } from 'pino';
-import { WAIT_MINUTES, type ExecuteRemotely } from '../../commands/remote.ts';
+import type { ExecuteRemotely } from '../../commands/remote.ts';
 import type { Clock } from '../../core/clock.ts';
 import { CommandError, ExternalError, KeybuzzError, RefusedError } from '../../core/errors.ts';
 import type { Engine, Interaction, RunState } from '../../jobs/index.ts';
 import { messageFor, type Message } from '../../presenters/message/message.ts';
-import { quoted } from '../../presenters/message/rich-text.ts';
+import { bold, code, quoted, say, time } from '../../presenters/message/rich-text.ts';
 import { errorMessage, replyMessage } from '../../presenters/reply-messages.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import type { SlackClients } from '../connection/clients.ts';
@@ -35,6 +35,30 @@ const ATTEMPTS = 3;
 const PAUSE_MS = 1000;
 /** Phones turn `--` into a long dash. */
 const CODE_FLAG = /\s[`*_]*\p{Dash}{1,2}code[\s=]+\S+/giu;
+
+/**
+ * A command may reach a worker for this long after it was typed. That is long enough for a restart of the bot or the
+ * worker, and too short for a forgotten command to surprise anyone.
+ */
+const VALID_MINUTES = 2;
+
+/** True for a command that is too old to run. A time in the future counts too, because the clock was set back then. */
+function isExpired({ typedAtMs = 0 }: Interaction, clock: Clock): boolean {
+  return Math.abs(clock.nowMs() - typedAtMs) > VALID_MINUTES * 60_000;
+}
+
+/** An earlier bot may have passed the command on before it stopped, so the message can't promise that nothing was done. */
+function expiredMessage({ text, typedAtMs }: Interaction): Message {
+  const when = typedAtMs === undefined ? '' : say` from ${time(new Date(typedAtMs).toISOString())}`;
+  return {
+    mark: 'stopped',
+    title: [bold('Your command is too old to run')],
+    lines: [
+      say`KeyBuzz dropped ${code(text.replace(CODE_FLAG, ''))}${when}, because it is more than ${VALID_MINUTES} min old.`,
+      quoted('If you still need the command, check with `runs` that it never started, and type it again.'),
+    ],
+  };
+}
 
 /** The channel where a run is reported; empty: nowhere yet. */
 async function findRunChannel(
@@ -84,7 +108,9 @@ function reportWait(parts: InteractionParts, interaction: Interaction): void {
     mark: 'waiting',
     title: ['No worker is responding'],
     lines: [
-      quoted(`Your command waits for ${WAIT_MINUTES} min. Check \`systemctl status keybuzz-worker\` on its host.`),
+      quoted(
+        `Your command waits for up to ${VALID_MINUTES} min. Check \`systemctl status keybuzz-worker\` on its host.`,
+      ),
     ],
   });
   respond(parts, interaction, message).catch((err: unknown) => parts.logger.warn({ err }, "can't reply to the person"));
@@ -95,7 +121,7 @@ function reportWait(parts: InteractionParts, interaction: Interaction): void {
  * everything here is idempotent by the interaction's key.
  */
 async function answerOnce(parts: InteractionParts, interaction: Interaction): Promise<Message | undefined> {
-  const { engine, execute, logger, workspace, signal } = parts;
+  const { engine, execute, logger, workspace, clock, signal } = parts;
   const { key, userId, teamId, channel, thread, text } = interaction;
   const where = thread === undefined ? { channel } : { channel, thread };
   try {
@@ -106,8 +132,12 @@ async function answerOnce(parts: InteractionParts, interaction: Interaction): Pr
       teamId: resolveTeam(workspace, teamId),
       homeTeam: workspace.team,
     };
-    const onWait = () => reportWait(parts, interaction);
-    const reply = await execute(text, { identity, ...where, interaction: key }, { onWait, signal });
+    const waiting = {
+      isExpired: () => isExpired(interaction, clock),
+      onWait: () => reportWait(parts, interaction),
+      signal,
+    };
+    const reply = await execute(text, { identity, ...where, interaction: key }, waiting);
     if (reply.kind === 'audit-export') await putExport(parts, interaction, reply);
     return (await isShown(engine, interaction, reply)) ? undefined : replyMessage(reply);
   } catch (error) {
@@ -187,6 +217,12 @@ async function respond(parts: InteractionParts, interaction: Interaction, messag
 /** The handler for `engine.consumeInteractions`: has a worker execute a command, and shows the answer only to the person. */
 export function createInteractionHandler(parts: InteractionParts): (interaction: Interaction) => Promise<void> {
   return async (interaction) => {
+    if (isExpired(interaction, parts.clock)) {
+      parts.logger.warn({ user: interaction.userId, typedAtMs: interaction.typedAtMs }, 'old command dropped');
+      // The person may have left long ago, and Slack shows an ephemeral message only to someone who is online.
+      await sendDirectMessage(parts, interaction, slackMessage(expiredMessage(interaction)));
+      return;
+    }
     const message = await answer(parts, interaction);
     if (message === undefined) return;
     const own = messageFor(message, (command) => parts.mayUse(interaction.userId, command));

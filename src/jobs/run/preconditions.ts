@@ -50,10 +50,25 @@ export function remindAtMs(
   return Date.parse(expiresAt) - (isShort || isReminded ? 0 : REMINDER_MS);
 }
 
+/** True once the run holds its locks or has begun a change. */
+const hasStarted = (state: RunState): boolean => state.fences.length > 0 || hasTouched(state);
+
+/**
+ * Ends a run that needs no approval, if it hasn't started in the time for which an approval would be valid. Such a run may
+ * have waited for a worker or for a lock, and nobody expects it any more. Returns undefined if the run may go on.
+ */
+function decideWithoutApproval(state: RunState, nowMs: number): NextAction | undefined {
+  const validUntilMs = Date.parse(state.resumedAt ?? state.requestedAt) + state.gate.expiresAfterSeconds * 1000;
+  if (hasStarted(state) || nowMs < validUntilMs) return undefined;
+  const reason = 'The command is too old to run: it waited too long for a worker or a lock.';
+  return end(state, 'refused', reason, `If you still need it, start it again: \`${state.plan.title}\`.`);
+}
+
 /** Requests, awaits or voids the approval. Undefined: none is needed, or it covers the changes. */
 export function decideApproval(state: RunState, nowMs: number): NextAction | undefined {
   const { approval, preview, gate } = state;
-  if (preview === undefined || gate.approvals === 0) return undefined;
+  if (preview === undefined) return undefined;
+  if (gate.approvals === 0) return decideWithoutApproval(state, nowMs);
   switch (approval?.decision) {
     case 'pending': {
       const untilMs = Date.parse(approval.expiresAt);
@@ -71,8 +86,7 @@ export function decideApproval(state: RunState, nowMs: number): NextAction | und
     case 'expired':
       return end(state, 'expired', 'Nobody approved it in time.', `Start it again: \`${state.command}\`.`);
     case 'approved': {
-      const isUnused = state.fences.length === 0 && !hasTouched(state);
-      if (isUnused && nowMs >= Date.parse(approval.expiresAt)) {
+      if (!hasStarted(state) && nowMs >= Date.parse(approval.expiresAt)) {
         const late = 'The approval expired before the run could start';
         return { do: 'append', body: { type: 'approval.voided', approval: approval.id, reason: late } };
       }

@@ -139,7 +139,7 @@ function reopened(step: StepState): StepState {
  * A resume clears the failures of steps, not the history of hosts. In a stage with clean-up steps, failed steps stay
  * failed and only the clean-up is tried again.
  */
-function resumed(state: RunState): Partial<RunState> {
+function resumed(state: RunState, at: string): Partial<RunState> {
   if (state.status !== 'paused') return {};
   const { plan } = state;
   const covered = plan.steps.filter((step) => isCoveredByCleanUp(plan, step)).map(({ id }) => id);
@@ -148,6 +148,7 @@ function resumed(state: RunState): Partial<RunState> {
   return {
     status: 'previewing',
     attempt: state.attempt + 1,
+    resumedAt: at,
     pause: undefined,
     cancel: plan.steps.some(isAlways) ? state.cancel : undefined,
     steps: state.steps.map((step) => (isOver(step) ? step : reopened(step))),
@@ -245,7 +246,7 @@ function change(state: RunState, event: RunEvent): Partial<RunState> {
     case 'abandon.requested':
       return { abandon: state.abandon ?? { person: body.person, at: event.at } };
     case 'resume.requested':
-      return resumed(state);
+      return resumed(state, event.at);
     case 'review.given':
       return reviewed(state, event, body);
     case 'run.paused':

@@ -104,6 +104,8 @@ export interface RunState {
   /** Who reviewed a break-glass run afterwards. */
   review?: { person: Person; at: string; note: string } | undefined;
   requestedAt: string;
+  /** When a person last resumed the run. Left out if nobody has. */
+  resumedAt?: string;
   updatedAt: string;
   endedAt: string | undefined;
   /** 1, and one more with every resume. */

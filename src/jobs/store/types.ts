@@ -24,6 +24,8 @@ export const Interaction = z.object({
   text: z.string().transform((text) => wellFormedText(text.slice(0, TEXT_CHARACTERS_MAX))),
   /** A click on a button that everyone sees; left out: typed, or a form. */
   isClick: z.boolean().exactOptional(),
+  /** When the person typed or clicked, in epoch ms. Version 1.0 stored no time, and its interactions count as old. */
+  typedAtMs: z.number().exactOptional(),
 });
 export type Interaction = z.infer<typeof Interaction>;
 

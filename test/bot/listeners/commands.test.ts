@@ -1,6 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
+import { startSlackSandbox } from '../../../sandbox/slack/index.ts';
 import type { Execute } from '../../../src/commands/index.ts';
+import type { ExecuteRemotely } from '../../../src/commands/remote.ts';
+import { DAY_MS, systemClock } from '../../../src/core/clock.ts';
 import { RedisReplyError, RefusedError } from '../../../src/core/errors.ts';
+import { readable } from '../../helpers/slack/messages.ts';
 import { openBot } from '../bench.ts';
 import { createFakeEngine } from '../fake-engine.ts';
 import * as runs from '../runs.ts';
@@ -94,10 +98,63 @@ describe('a slash command', () => {
   it('is executed and answered by another bot when the first one died after recording it', async () => {
     const engine = createFakeEngine();
     const who = { userId: 'U0OPERATOR', teamId: 'T0KEYBUZZ', channel: 'C0OPS' };
-    await engine.persistInteraction({ key: 'trigger-of-the-dead', ...who, text: 'deploy redis' });
+    await engine.persistInteraction({
+      key: 'trigger-of-the-dead',
+      ...who,
+      text: 'deploy redis',
+      typedAtMs: Date.now(),
+    });
     const { executed, waitForReply } = await openBot({ engine });
     await waitForReply('operator', 'What you can ask');
     expect(executed.map(({ interaction }) => interaction)).toEqual(['trigger-of-the-dead']);
+  });
+
+  it.each([
+    ['three days ago', { typedAtMs: Date.now() - 3 * DAY_MS }],
+    ['before the clock was set back', { typedAtMs: Date.now() + DAY_MS }],
+    ['into a bot that stored no time', {}],
+  ])('is dropped, and its author is told, if it was typed %s', async (_, typed) => {
+    const engine = createFakeEngine();
+    const who = { userId: 'U0OPERATOR', teamId: 'T0KEYBUZZ', channel: 'C0OPS' };
+    const text = 'restart install-01 exporter --break-glass it hangs --code 123456';
+    await engine.persistInteraction({ key: 'forgotten', ...who, text, ...typed });
+    const { executed, directMessageWith } = await openBot({ engine });
+    const told = readable(await directMessageWith('too old to run'));
+    expect(told).toContain('restart install-01 exporter --break-glass it hangs');
+    expect(told).not.toContain('123456');
+    expect(executed).toEqual([]);
+  });
+
+  it('waits for a worker only for the rest of its two minutes when another bot takes it over', async () => {
+    const engine = createFakeEngine();
+    const who = { userId: 'U0OPERATOR', teamId: 'T0KEYBUZZ', channel: 'C0OPS' };
+    await engine.persistInteraction({ key: 'taken-over', ...who, text: 'deploy redis', typedAtMs: 0 });
+    let nowMs = 110_000;
+    const expiries: boolean[] = [];
+    const execute: ExecuteRemotely = (_text, _caller, waiting) => {
+      expiries.push(waiting.isExpired());
+      nowMs += 11_000;
+      expiries.push(waiting.isExpired());
+      return Promise.reject(new RefusedError('No.', { code: 'KEYBUZZ_NOT_ALLOWED', fix: '' }));
+    };
+    await openBot({ engine, execute, clock: { ...systemClock, nowMs: () => nowMs } });
+    await engine.idle();
+    expect(expiries).toEqual([false, true]);
+  });
+
+  it('is not executed if it waited in the socket while the bot was frozen', async () => {
+    const slack = await startSlackSandbox({ ackTimeoutMs: 300 });
+    const { engine, executed, operator } = await openBot({ slack });
+    const readClock = performance.now.bind(performance);
+    // To the process, a freeze is an hour in which no timer has fired.
+    performance.now = () => readClock() + 3_600_000;
+    try {
+      await expect(operator.command('#ops', '/keybuzz', 'deploy redis')).rejects.toMatchObject({ code: 'no_ack' });
+    } finally {
+      performance.now = readClock;
+    }
+    await engine.idle();
+    expect(executed).toEqual([]);
   });
 
   it('is acked well within a second', async () => {

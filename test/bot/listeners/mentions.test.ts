@@ -60,6 +60,18 @@ describe('a mention', () => {
     expect(slack.calls('events_api').filter(({ kind }) => kind === 'ack')).toHaveLength(1);
   });
 
+  it('that Slack delivers again five minutes after it was written is dropped', async () => {
+    const slack = await startSlackSandbox({ ackTimeoutMs: 300, nowMs: () => Date.now() - 5 * 60_000 });
+    const { engine, executed, waitForReply, directMessageWith, operator } = await openBot({ slack });
+    engine.breakRecording('fails');
+    const mentioned = operator.mention('#ops', 'deploy redis');
+    await waitForReply('operator', "can't reach its database");
+    engine.breakRecording('works');
+    await mentioned;
+    await directMessageWith('too old to run');
+    expect(executed).toEqual([]);
+  });
+
   it('may have formatting and invisible characters around our name', async () => {
     const { engine, executed, operator } = await openBot();
     for (const [text, command] of [

@@ -231,6 +231,23 @@ describe('resume, cancel and abandon', () => {
     expect(run.state.approval).toMatchObject({ decision: 'pending', given: [] });
   });
 
+  it('refuses a run without approval that has waited for a worker for longer than an approval is valid', () => {
+    const run = new RunSimulator(requested(deploy().state.plan, { approvals: 0 }));
+    run.nowMs += 3600_000;
+    run.preview();
+    run.settle();
+    expect(run.state.ending).toMatchObject({ ending: 'refused', reason: expect.stringContaining('too old to run') });
+  });
+
+  it('counts the age of a run without approval from its last resume', () => {
+    const run = new RunSimulator(requested(deploy().state.plan, { approvals: 0 }));
+    run.append({ type: 'run.paused', reason: 'redis-01 is unreachable.', fix: '' });
+    run.nowMs += 24 * 3600_000;
+    run.append({ type: 'resume.requested', person: OLGA, interaction: 'i' });
+    run.preview();
+    expect(run.settle()).toEqual({ do: 'acquire-locks' });
+  });
+
   it('can be abandoned when it was paused while a host was still running', () => {
     const run = deploy('one-by-one');
     run.advanceToWork();
