@@ -116,6 +116,19 @@ describe('a hacked database host', () => {
     expect(await real.sh(STORE, `${enter} sh -c '${look}'`)).toBe(paths[0]);
   });
 
+  it("can't send a signal from its scratch copy to the copy of another source", async () => {
+    for (const source of [NATIVE, CONTAINER]) await succeed(real, `restore ${source} --copy`);
+    const findCopy = (source: string) =>
+      real.sh(STORE, `systemctl show --value -p MainPID keybuzz-copy-${source}.kept.service`);
+    const [own, other] = await Promise.all([findCopy(NATIVE), findCopy(CONTAINER)]);
+    // A source's software has the user and the PID namespace of its copy.
+    const enter = `nsenter --target ${own} --pid --setuid $(id -u keybuzz-copy) --setgid $(id -g keybuzz-copy)`;
+    const signal = (pid: string) => real.sh(STORE, `${enter} sh -c 'kill -0 ${pid} 2>&1 && echo reached' || true`);
+    expect(await signal(other)).toContain('No such process');
+    expect(await signal('1')).toBe('reached');
+    await real.sh(STORE, "systemctl stop 'keybuzz-copy-*.kept.service'");
+  });
+
   it.each([`validate backup ${NATIVE}`, `restore ${NATIVE} --copy`])(
     "can't make `%s` follow a link in its backup as root",
     async (command) => {

@@ -24,9 +24,6 @@ OUTPUT_MEGABYTES_MAX = 128
 
 MOUNT_POINTS = ("copy", "dev", "proc", "run", "sys")
 
-# PostgreSQL takes SIGINT for a fast shutdown, which still writes a checkpoint.
-STOPPING = ("KillSignal=SIGINT", "KillMode=mixed", "TimeoutStopSec=30min")
-
 RSYNC = """[copy]
 path = /copy
 use chroot = no
@@ -81,6 +78,9 @@ def find_software(source, version):
 class Scratch:
     """`purpose` is backup, test, restore, upload or kept. Its programs see the directory `work` as /copy."""
 
+    # How systemd stops the copy. The first process of a PID namespace ignores each signal for which it has no handler.
+    stopping = ("KillSignal=SIGKILL",)
+
     def __init__(self, source, purpose):
         self.source, self.purpose = source, purpose
         self.directory = COPIES / f"{source.name}.{purpose}"
@@ -109,13 +109,19 @@ class Scratch:
         run("chown", "-Rh", f"{USER}:", *self.work.iterdir())
 
     def launch(self, properties, command):
-        run(*build_command(self.unit, (*properties, *STOPPING, f"StandardOutput=truncate:{self.log}"), command))
+        run(*build_command(self.unit, (*properties, *self.stopping, f"StandardOutput=truncate:{self.log}"), command))
 
     def start(self, *command):
         """Starts a program of the source's software, or one of this host if the copy was created without software."""
         root = self.root if self.root.exists() else None
-        # When the host runs out of memory, the kernel should end a copy rather than the stream of another source.
-        self.launch((*confine(USER, root=root, writes=[f"{self.work}:/copy"]), "OOMScoreAdjust=1000"), command)
+        properties = (
+            *confine(USER, root=root, writes=[f"{self.work}:/copy"]),
+            # All copies have the same user, so a source's software could otherwise kill the copies of other sources.
+            *(["PrivatePIDs=yes"] if root else []),
+            # When the host runs out of memory, the kernel should end a copy rather than the stream of another source.
+            "OOMScoreAdjust=1000",
+        )
+        self.launch(properties, command)
 
     def read_log(self):
         """Empty until its program has started."""

@@ -37,17 +37,15 @@ OPTIONS = (
     "--slave-skip-errors=4092",
 )
 
-# The first part is mariadb-install-db, which needs programs that the copy lacks. MariaDB ignores the unit's SIGINT.
+# The first part is mariadb-install-db, which needs programs that the copy lacks.
 START = """set -e
-trap exit INT
 if [ ! -d /copy/data/mysql ]; then
   cd {share}
   printf '%s\\n' 'create database mysql;' 'use mysql;' 'set @auth_root_socket = null;' |
     cat - *_system_tables.sql *_performance_tables.sql *_system_tables_data.sql fill_help_tables.sql *_sys_schema.sql |
     /mariadbd {options} --bootstrap
 fi
-/mariadbd {options} &
-wait
+exec /mariadbd {options}
 """
 
 REPLAY = "change master to master_host = 'none', master_use_gtid = no, relay_log_pos = 4; start slave sql_thread"

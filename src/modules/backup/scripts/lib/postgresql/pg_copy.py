@@ -49,6 +49,9 @@ class DamagedBackupError(BackupError):
 
 
 class Copy(Scratch):
+    # PostgreSQL takes SIGINT for a fast shutdown, which still writes a checkpoint.
+    stopping = ("KillSignal=SIGINT", "KillMode=mixed", "TimeoutStopSec=30min")
+
     def __init__(self, backup, purpose):
         super().__init__(backup.series.source, purpose)
         self.backup, self.server, self.archive = backup, backup.series.server, backup.series.read_archive()
