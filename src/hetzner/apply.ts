@@ -1,7 +1,7 @@
 import { RefusedError } from '../core/errors.ts';
 import type { DesiredBalancer, ProjectWork } from '../modules/contract/cloud.ts';
 import type { ApiSession } from './client.ts';
-import { toBalancer, readProject, type CurrentBalancer, type Project } from './current-state.ts';
+import { listHealthyPorts, toBalancer, readProject, type CurrentBalancer, type Project } from './current-state.ts';
 import { describe, type CloudChange } from './describe-changes.ts';
 import { HetznerError, isTransient } from './errors.ts';
 import { portsServedOnlyBy, reconcile, portsWithoutPeer, type Action } from './reconcile.ts';
@@ -13,6 +13,14 @@ export interface Preconditions {
   isApproved: (change: CloudChange) => Promise<boolean>;
   /** Give up when nothing has changed for this long. */
   timeoutMs: number;
+}
+
+/** Hetzner forgets the health of a target that is removed, so the caller remembers it until the target is back. */
+export interface BalancerPreconditions extends Preconditions {
+  /** Called before a target is taken out, with the listen ports on which it is healthy. */
+  noteHealthyPorts?: (ports: readonly number[]) => Promise<void>;
+  /** The noted ports of a target that is put back. The work is done when these ports are healthy again. */
+  healthyBefore?: readonly number[];
 }
 
 type BalancerWork = Exclude<ProjectWork, { do: 'records' }>;
@@ -89,16 +97,18 @@ function decideDrain(work: Extract<BalancerWork, { do: 'drain' | 'leave' }>): De
   };
 }
 
-function decideRestore(work: Extract<BalancerWork, { do: 'restore' | 'rejoin' }>): Decide {
+function decideRestore(
+  work: Extract<BalancerWork, { do: 'restore' | 'rejoin' }>,
+  healthyBefore: readonly number[],
+): Decide {
   return (current, project) => {
     const serverId = findServerId(work, project);
     const target = current?.targets.find((one) => one.serverId === serverId);
     if (current === undefined)
       throw refuse(`${work.balancer.name} no longer exists.`, 'Type `deploy lb` to create it.');
     if (target === undefined) return { action: { do: 'add-target', host: work.target, serverId } };
-    const unused = work.do === 'rejoin' ? portsWithoutPeer(current, target.key) : [];
     const unhealthy = current.services.filter(
-      ({ listenPort }) => !unused.includes(listenPort) && target.health.get(listenPort) !== 'healthy',
+      ({ listenPort }) => healthyBefore.includes(listenPort) && target.health.get(listenPort) !== 'healthy',
     );
     if (unhealthy.length === 0) return undefined;
     const ports = unhealthy.map(({ listenPort }) => `${listenPort} is ${target.health.get(listenPort) ?? 'unknown'}`);
@@ -106,9 +116,9 @@ function decideRestore(work: Extract<BalancerWork, { do: 'restore' | 'rejoin' }>
   };
 }
 
-function deciderFor(work: BalancerWork): Decide {
+function deciderFor(work: BalancerWork, healthyBefore: readonly number[]): Decide {
   if (work.do === 'reconcile') return decideReconcile(work);
-  return work.do === 'drain' || work.do === 'leave' ? decideDrain(work) : decideRestore(work);
+  return work.do === 'drain' || work.do === 'leave' ? decideDrain(work) : decideRestore(work, healthyBefore);
 }
 
 /**
@@ -120,10 +130,10 @@ function deciderFor(work: BalancerWork): Decide {
 export async function applyToBalancer(
   api: ApiSession,
   work: BalancerWork,
-  { isApproved, timeoutMs }: Preconditions,
+  { isApproved, timeoutMs, noteHealthyPorts, healthyBefore = [] }: BalancerPreconditions,
   retryMs: number,
 ): Promise<CloudChange[]> {
-  const decide = deciderFor(work);
+  const decide = deciderFor(work, healthyBefore);
   const project = await readProject(api);
   const done = new Map<string, CloudChange>();
   let { balancers } = project;
@@ -154,6 +164,8 @@ export async function applyToBalancer(
       if (!(await isApproved(change))) throw unapproved(work.balancer.name, change);
       done.set(text, change);
       const { action } = decision;
+      if (action.do === 'remove-target' && work.do !== 'reconcile')
+        await noteHealthyPorts?.(listHealthyPorts(action.target));
       problem = await catchTransient(() => request(api, current, action), isRepeated);
     }
     if (decision.wait !== undefined || problem !== undefined || isRepeated) await api.pause(pauseMs);

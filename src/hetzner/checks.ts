@@ -1,6 +1,6 @@
 import type { DesiredCloud, DesiredBalancer } from '../modules/contract/cloud.ts';
 import type { CurrentBalancer, Project } from './current-state.ts';
-import { describeNeed } from './describe-changes.ts';
+import { describeNeed, describeWithheld } from './describe-changes.ts';
 import { describeRecord, type RecordAction } from './dns.ts';
 import { buildResult, noFindings, type CloudCheck } from './findings.ts';
 import { reconcile, type Action, type Difference } from './reconcile.ts';
@@ -45,6 +45,8 @@ function assessActions(
     const needs = difference.actions.filter((action) => kinds.includes(action.do)).map(describeNeed);
     if (needs.length > 0) found.faults.push(`${desired.name} needs ${needs.join(', ')}`);
     else upToDate += 1;
+    const withheld = difference.withheld.filter((update) => kinds.includes(update.do));
+    found.warnings.push(...withheld.map((update) => `${desired.name}: ${describeWithheld(update)}`));
   }
   return buildResult(id, found, { value: { ok: upToDate, of: all.length }, text: passText });
 }
@@ -87,10 +89,11 @@ function assessAddress(all: readonly Comparison[]): CloudCheck {
 function assessHealth(all: readonly Comparison[]): CloudCheck {
   const found = noFindings();
   let [total, healthy] = [0, 0];
-  for (const { desired, current } of all) {
+  for (const { desired, current, difference } of all) {
     if (current === undefined) found.unknowns.push(`${desired.name} does not exist`);
     for (const target of current?.targets ?? []) {
-      if (target.kind === 'label_selector') continue;
+      // Somebody else's target may be there for somebody else's port, as Kubernetes masters are for 6443.
+      if (target.kind === 'label_selector' || difference?.extras.targets.includes(target)) continue;
       const unhealthy = desired.services.flatMap(({ listenPort }) => {
         total += 1;
         const health = target.health.get(listenPort) ?? 'unknown';

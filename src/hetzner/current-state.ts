@@ -88,6 +88,11 @@ export function toBalancer(answer: BalancerAnswer, servers: readonly ServerAnswe
   };
 }
 
+/** The listen ports on which Hetzner reports the target as healthy. */
+export function listHealthyPorts({ health }: CurrentTarget): number[] {
+  return [...health].flatMap(([port, status]) => (status === 'healthy' ? port : []));
+}
+
 /** All servers of the project. */
 export function readServers(api: ApiSession): Promise<ServerAnswer[]> {
   return api.list('/servers', 'servers', ServerAnswer);

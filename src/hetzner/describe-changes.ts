@@ -1,5 +1,5 @@
 import type { BalancerService } from '../modules/contract/cloud.ts';
-import type { Action } from './reconcile.ts';
+import type { Action, ServiceUpdate } from './reconcile.ts';
 import type { Obstacle } from './resolve-ids.ts';
 
 /** A change as people approve it. `detail` must differ for changes that differ in anything relevant. */
@@ -39,6 +39,11 @@ function describeUpdate(from: BalancerService, to: BalancerService): string {
     .join(', ');
 }
 
+/** Tells people why a port keeps settings that are not KeyBuzz's. */
+export function describeWithheld({ from, service }: ServiceUpdate): string {
+  return `port ${from.listenPort} works, so KeyBuzz does not change it (${describeUpdate(from, service)})`;
+}
+
 const prefixed = (health: BalancerService['health']) =>
   Object.fromEntries(Object.entries(health).map(([field, value]) => [`health ${field}`, value]));
 
@@ -70,7 +75,11 @@ export function describe(action: Action): CloudChange {
     case 'enable-public':
       return { kind: 'public-interface', target: 'on', detail: 'public interface, was off' };
     case 'disable-public':
-      return { kind: 'public-interface', target: 'off', detail: 'public interface, was on' };
+      return {
+        kind: 'public-interface',
+        target: 'off',
+        detail: 'public interface, was on: clients that use its public address lose access',
+      };
     case 'add-service':
       return {
         kind: 'service',

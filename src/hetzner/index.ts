@@ -1,10 +1,22 @@
 import type { DesiredCloud, FenceWork, PowerWork, ProjectWork } from '../modules/contract/cloud.ts';
 import { readActivity, type Activity, type Snapshot } from './activity.ts';
-import { describeTargetChange, resolveOrThrow, whyNotDrain, applyToBalancer, type Preconditions } from './apply.ts';
+import {
+  describeTargetChange,
+  resolveOrThrow,
+  whyNotDrain,
+  applyToBalancer,
+  type BalancerPreconditions,
+} from './apply.ts';
 import { assess } from './checks.ts';
 import { openApiSession, type HetznerSettings, type SharedState, type ApiSession } from './client.ts';
-import { readProject, readServers, type Project } from './current-state.ts';
-import { describe, describeService, type CloudChange, type CloudPreview } from './describe-changes.ts';
+import { listHealthyPorts, readProject, readServers, type Project } from './current-state.ts';
+import {
+  describe,
+  describeService,
+  describeWithheld,
+  type CloudChange,
+  type CloudPreview,
+} from './describe-changes.ts';
 import { describeRecord, recordActions, applyRecords, type RecordAction } from './dns.ts';
 import { previewFence, applyFence, type FencePreconditions } from './fence.ts';
 import type { CloudCheck } from './findings.ts';
@@ -25,7 +37,7 @@ export interface Hetzner {
    * Makes the changes that are still missing; safe to repeat. Throws RefusedError before a change that is not approved.
    * Gives up when nothing has changed for `timeoutMs`.
    */
-  apply(work: ProjectWork, preconditions: Preconditions, signal: AbortSignal): Promise<CloudChange[]>;
+  apply(work: ProjectWork, preconditions: BalancerPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
   /** The server's status, such as `running` or `off`. Throws RefusedError when no server matches. */
   readPower(server: Pick<PowerWork, 'host' | 'address'>, signal: AbortSignal): Promise<string>;
   /** `seen`: the host's current boot, and the note of an earlier attempt. */
@@ -46,7 +58,7 @@ function previewReconcile(
   const resolved = resolve(balancer, project);
   if (Array.isArray(resolved)) return { changes: [], notes: [], obstacles: resolved };
   const difference = reconcile(balancer, current, { resolved, prune });
-  const { extras, actions } = difference;
+  const { extras, actions, withheld } = difference;
   const changes = actions.map(describe);
   const extraNames = [
     ...extras.services.map((service) => `port ${service.listenPort} (${describeService(service)})`),
@@ -55,6 +67,7 @@ function previewReconcile(
   const notes = [
     ...changes.map(({ target, detail }) => `+ ${target}: ${detail}`),
     ...extraNames.map((one) => `  ${one}: not managed by KeyBuzz, kept (--prune removes it)`),
+    ...withheld.map((update) => `  ${describeWithheld(update)}`),
   ];
   return { changes, notes, obstacles: findObstacles(balancer, current, difference) };
 }
@@ -68,7 +81,9 @@ function previewDrain(work: Extract<ProjectWork, { do: 'drain' | 'leave' }>, pro
   const { targets } = resolveOrThrow(balancer, project);
   const serverId = targets.find(({ host }) => host === target)?.serverId ?? 0;
   const found = current?.targets.find((one) => one.serverId === serverId);
-  if (work.do === 'leave' && ![...(found?.health.values() ?? [])].includes('healthy')) return NOTHING;
+  // A host rejoins as a private target, so a public target couldn't be put back as it was.
+  const mayLeave = found?.isPrivate === true && listHealthyPorts(found).length > 0;
+  if (work.do === 'leave' && !mayLeave) return NOTHING;
   const why = whyNotDrain(work.do, current, serverId);
   const fix = 'Fix the other targets first. `status lb` shows them.';
   const obstacles = why === '' ? [] : [{ reason: `Can't remove ${target} from ${balancer.name}: ${why}`, fix }];

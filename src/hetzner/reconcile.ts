@@ -16,25 +16,42 @@ export type Action =
   | { do: 'add-target'; host: string; serverId: number }
   | { do: 'remove-target'; target: CurrentTarget; why: 'public' | 'not-ours' };
 
+export type ServiceUpdate = Extract<Action, { do: 'update-service' }>;
+
 export interface Difference {
   /** In an order that Hetzner accepts. */
   actions: Action[];
   /** Services and targets that are not ours and stay. */
   extras: { services: BalancerService[]; targets: CurrentTarget[] };
+  /** The updates that are not made, because they could break a port that works. */
+  withheld: ServiceUpdate[];
+}
+
+/** True unless Hetzner reports every target as unhealthy on this port. A port whose health is unknown may be in use. */
+function mayWork(targets: readonly CurrentTarget[], { listenPort }: BalancerService): boolean {
+  return targets.some(({ health }) => health.get(listenPort) !== 'unhealthy');
+}
+
+/** True if the update only changes how often and how patiently the targets are checked. */
+function changesOnlyTiming({ from, service }: ServiceUpdate): boolean {
+  const { interval, timeout, retries } = service.health;
+  return isDeepStrictEqual({ ...from, health: { ...from.health, interval, timeout, retries } }, service);
+}
+
+function listUpdates(desired: DesiredBalancer, current: readonly BalancerService[]): ServiceUpdate[] {
+  return desired.services.flatMap((service) => {
+    const from = current.find(({ listenPort }) => listenPort === service.listenPort);
+    return from === undefined || isDeepStrictEqual(from, service) ? [] : [{ do: 'update-service', from, service }];
+  });
 }
 
 function serviceActions(desired: DesiredBalancer, current: readonly BalancerService[], removed: BalancerService[]) {
-  const findService = (listenPort: number) => current.find((one) => one.listenPort === listenPort);
-  const updates = desired.services.flatMap((service): Action[] => {
-    const from = findService(service.listenPort);
-    return from === undefined || isDeepStrictEqual(from, service) ? [] : [{ do: 'update-service', from, service }];
-  });
   // Deletes go first: the number of services is limited by the type.
   const gone = removed.map((service): Action => ({ do: 'delete-service', service }));
   const added = desired.services
-    .filter(({ listenPort }) => findService(listenPort) === undefined)
+    .filter(({ listenPort }) => !current.some((one) => one.listenPort === listenPort))
     .map((service): Action => ({ do: 'add-service', service }));
-  return [...updates, ...gone, ...added];
+  return [...gone, ...added];
 }
 
 function targetActions(resolved: Resolved, current: readonly CurrentTarget[], removed: CurrentTarget[]): Action[] {
@@ -50,8 +67,9 @@ function targetActions(resolved: Resolved, current: readonly CurrentTarget[], re
 /**
  * The actions that lead from the current to the desired state, in an order that Hetzner accepts: create, attach to the
  * network (detaching removes all private targets), services, targets one by one, and last disable the public interface.
- * Services and targets that are not ours are removed only with `prune`. Once some of the actions are done, it returns
- * exactly the remaining ones.
+ * Services and targets that are not ours are removed only with `prune`. A port that works keeps its destination, its
+ * protocol and its health check, since nothing proves that ours would work too. Once some of the actions are done, it
+ * returns exactly the remaining ones.
  */
 export function reconcile(
   desired: DesiredBalancer,
@@ -76,14 +94,17 @@ export function reconcile(
   const targets = now.targets.filter(({ isPrivate }) => wrongNetworks.length === 0 || !isPrivate);
   const isOurs = ({ serverId }: CurrentTarget) => resolved.targets.some((one) => one.serverId === serverId);
   const extraTargets = targets.filter((target) => !isOurs(target));
+  const updates = listUpdates(desired, now.services);
+  const withheld = updates.filter((update) => mayWork(now.targets, update.from) && !changesOnlyTiming(update));
+  actions.push(...updates.filter((update) => !withheld.includes(update)));
   actions.push(...serviceActions(desired, now.services, prune ? extraServices : []));
   actions.push(...targetActions(resolved, targets, prune ? extraTargets : []));
   if (!desired.isPublic && now.isPublic) actions.push({ do: 'disable-public' });
   const extras = prune ? { services: [], targets: [] } : { services: extraServices, targets: extraTargets };
-  return { actions, extras };
+  return { actions, extras, withheld };
 }
 
-/** Reasons why the actions would fail halfway. */
+/** Reasons why the actions would fail halfway, or would take its address from a load balancer that works. */
 export function findObstacles(
   desired: DesiredBalancer,
   current: CurrentBalancer | undefined,
@@ -97,6 +118,15 @@ export function findObstacles(
     const ports = extras.services.map(({ listenPort }) => listenPort).join(', ');
     const reason = `Too many ports: ${desired.type} allows ${servicesMax}, and KeyBuzz does not manage ${ports}`;
     found.push({ reason, fix });
+  }
+  const detach = actions.find((action) => action.do === 'detach');
+  if (detach !== undefined && current?.services.some((service) => mayWork(current.targets, service))) {
+    found.push({
+      reason: `It works at ${detach.address}, and its clients would lose that address if it moved to ${desired.address}`,
+      fix:
+        `Set its address to ${detach.address} in \`loadBalancers\` of platform.yaml. ` +
+        'To move it on purpose, first detach it from that network at Hetzner.',
+    });
   }
   const names = extras.targets.filter(({ isPrivate }) => !isPrivate).map(({ name }) => name);
   if (names.length > 0 && actions.some((action) => action.do === 'disable-public')) {

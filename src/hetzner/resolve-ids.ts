@@ -24,22 +24,28 @@ function findZone({ subnets }: NetworkAnswer, address: string): string | undefin
   return subnets.find(isMatch)?.network_zone;
 }
 
-/** What else uses the address: "server install-01", "load balancer lb-old", or empty. */
-function findHolder(project: Project, at: { networkId: number; address: string; except: string }): string {
-  const { networkId, address, except } = at;
+/** Names what else uses the load balancer's address. The fix never takes the address away, since clients may use it. */
+function findAddressConflict({ name, address }: DesiredBalancer, project: Project, networkId: number): Obstacle[] {
   const server = project.servers.find(({ private_net }) =>
     private_net.some((net) => net.network === networkId && [net.ip, ...net.alias_ips].includes(address)),
   );
-  if (server !== undefined) return `server ${server.name}`;
-  const balancer = project.balancers.find(
-    ({ name, networks }) => name !== except && networks.some(({ id, ip }) => id === networkId && ip === address),
+  if (server !== undefined) {
+    const fix = `Give ${name} a free address in \`loadBalancers\` of platform.yaml.`;
+    return [{ reason: `${address} is already used by server ${server.name}`, fix }];
+  }
+  const other = project.balancers.find(
+    (one) => one.name !== name && one.networks.some(({ id, ip }) => id === networkId && ip === address),
   );
-  return balancer === undefined ? '' : `load balancer ${balancer.name}`;
+  if (other === undefined) return [];
+  const fix =
+    `If ${other.name} has the job of ${name}, write its name in \`loadBalancers\` of platform.yaml. ` +
+    `Otherwise give ${name} a free address there.`;
+  return [{ reason: `${address} is already used by load balancer ${other.name}`, fix }];
 }
 
 /** Finds network and servers by their addresses, or returns what prevents it. */
 export function resolve(desired: DesiredBalancer, project: Project): Resolved | Obstacle[] {
-  const { name, address } = desired;
+  const { address } = desired;
   const networks = project.networks.filter((network) => findZone(network, address) !== undefined);
   const [network] = networks;
   if (network === undefined || networks.length > 1) {
@@ -55,14 +61,7 @@ export function resolve(desired: DesiredBalancer, project: Project): Resolved | 
     return [{ reason, fix }];
   }
   const networkId = network.id;
-  const obstacles: Obstacle[] = [];
-  const holder = findHolder(project, { networkId, address, except: name });
-  if (holder !== '') {
-    obstacles.push({
-      reason: `${address} is already used by ${holder}`,
-      fix: `Remove ${address} from ${holder} (network ${network.name}), then deploy again.`,
-    });
-  }
+  const obstacles = findAddressConflict(desired, project, networkId);
   const targets = desired.targets.flatMap((target) => {
     const server = project.servers.find(({ private_net }) =>
       private_net.some((net) => net.network === networkId && net.ip === target.address),

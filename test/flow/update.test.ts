@@ -3,7 +3,7 @@ import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
 import { listNodes, setPrimary } from '../../sandbox/fleet/failover.ts';
 import type { SimulatedHost } from '../../sandbox/fleet/world.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
-import { loadInventory } from '../../src/inventory/index.ts';
+import { loadInventory, select } from '../../src/inventory/index.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import { listTurns, type TurnStatus } from '../../src/jobs/run/turns.ts';
 import { MODULES } from '../../src/modules/index.ts';
@@ -226,6 +226,59 @@ describe('an update, from the slash command to its result', () => {
     platform.fleet.power.touch('haproxy-01', 'on');
     await platform.fleet.power.settled();
     expect(listMade(await play('update haproxy-01'))).toEqual(['target haproxy-01 target added again']);
+  });
+
+  describe('behind a load balancer that also has the Kubernetes masters, for port 6443', () => {
+    const WORKER = 'k8s-worker-01';
+    const isTarget = () =>
+      hetzner.balancer('lb-keybuzz-1')?.targets.some(({ serverId }) => serverId === hetzner.server(WORKER).id);
+
+    beforeEach(async () => {
+      for (const { name } of select(loadInventory(platform.inventoryFile), { role: 'k3s' })) {
+        host(name).deployed.add(name.includes('master') ? 'k3s/deploy-server.sh' : 'k3s/deploy-worker.sh');
+      }
+      await play('deploy lb');
+      const balancer = hetzner.balancer('lb-keybuzz-1');
+      const [service] = balancer?.services ?? [];
+      if (balancer === undefined || service === undefined) throw new Error('lb-keybuzz-1 was not deployed');
+      const health_check = { ...service.health_check, port: 6443 };
+      balancer.services.push({ ...service, listen_port: 6443, destination_port: 6443, health_check });
+      balancer.targets.push({
+        type: 'server',
+        isPrivate: true,
+        sinceMs: 0,
+        serverId: hetzner.server('k8s-master-01').id,
+      });
+      hetzner.silence('k8s-master-01', [80, 443]);
+      hetzner.silence(WORKER, [6443]);
+    });
+
+    it('a reboot of a worker waits only for the ports that were healthy before', async () => {
+      const run = await play(`reboot ${WORKER}`);
+      expect(describeOutcome(run)).toMatch(/^ok/);
+      const left = run.steps.find(({ id }) => id === 'leave-lb')?.hosts.find(({ host }) => host === 'lb-keybuzz-1');
+      expect([left?.note, isTarget()]).toEqual([{ healthyPorts: '80,443' }, true]);
+    });
+
+    it('a reboot of a worker does not end before these ports are healthy again', async () => {
+      let readsSinceReturn: number | undefined;
+      hetzner.disturb(({ path, method }) => {
+        if (path.endsWith('/remove_target')) hetzner.silence(WORKER, [443, 6443]);
+        if (path.endsWith('/add_target')) readsSinceReturn = 0;
+        const isRead = method === 'GET' && path.startsWith('/load_balancers');
+        if (isRead && readsSinceReturn !== undefined && (readsSinceReturn += 1) === 12) hetzner.silence(WORKER, [6443]);
+        return undefined;
+      });
+      const run = await setup.decide('approver', await plan(`reboot ${WORKER}`), 'approve');
+      await setup.when(run, ({ steps }) => steps.some(({ id, status }) => id === 'rejoin-lb' && status === 'ok'));
+      expect(readsSinceReturn).toBeGreaterThanOrEqual(12);
+      expect(describeOutcome(await setup.when(run, hasStopped))).toMatch(/^ok/);
+    });
+
+    it('deploy lb counts only the health of its own targets and ports', async () => {
+      hetzner.balancer('lb-keybuzz-2')?.targets.pop();
+      expect(describeOutcome(await play('deploy lb'))).toMatch(/^ok/);
+    });
   });
 
   it('offers a hard reset of a host that does not come back, and never reboots it twice', async () => {

@@ -148,14 +148,51 @@ describe('deploy lb', () => {
     expect(project.changes()).toBe(0);
   });
 
-  it('changes a wrong address, although that removes the targets for a moment', async () => {
+  it('advises to adopt the name of a load balancer that has the address, not to take the address away', async () => {
     await project.deploy();
+    balancer('lb-mariadb').name = 'lb-proxysql';
+    const { obstacles } = await project.hetzner.preview(buildReconcileWork('lb-mariadb'), new AbortController().signal);
+    expect(obstacles.map(({ fix }) => fix).join()).toMatch(/^If lb-proxysql has the job of lb-mariadb, write its name/);
+  });
+
+  describe.each([
+    ['leads to 6033', 6033],
+    ['is checked on 6033', 3306],
+  ])('with a port 3306 that %s', (_, destination) => {
+    beforeEach(async () => {
+      await project.deploy();
+      const [service] = balancer('lb-mariadb').services;
+      Object.assign(service ?? {}, { destination_port: destination });
+      Object.assign(service?.health_check ?? {}, { port: 6033 });
+      await allHealthy();
+    });
+
+    it('leaves the port alone while it works, also with --prune, and warns', async () => {
+      expect(await project.run(buildReconcileWork('lb-mariadb', true))).toEqual([]);
+      expect(await project.check('services')).toMatch(/^warn: lb-mariadb: port 3306 works, so KeyBuzz does not change/);
+      expect(await project.check('lb-mariadb')).toMatch(/^pass/);
+    });
+
+    it('corrects the port once it is unhealthy on all targets', async () => {
+      for (const host of ['proxysql-01', 'proxysql-02']) project.sandbox.silence(host, [6033]);
+      await until(async () => (await project.check('healthy')).includes('proxysql-02'), 'it is noticed');
+      expect(await project.run(buildReconcileWork('lb-mariadb'))).toEqual(['service 3306']);
+    });
+  });
+
+  it('changes a wrong address only if no port works there', async () => {
+    await project.deploy();
+    await allHealthy();
     balancer('lb-mariadb').network = { id: project.sandbox.networkId, ip: '10.0.0.99' };
     expect(await project.check('address')).toContain('lb-mariadb has 10.0.0.99, not 10.0.0.20');
+    const preview = () => project.hetzner.preview(buildReconcileWork('lb-mariadb'), new AbortController().signal);
+    expect((await preview()).obstacles).toMatchObject([{ reason: expect.stringContaining('works at 10.0.0.99') }]);
+
+    for (const host of ['proxysql-01', 'proxysql-02']) project.sandbox.silence(host, [3306]);
+    await until(async () => (await preview()).obstacles.length === 0, 'no port works');
     const planned = await project.plan(buildReconcileWork('lb-mariadb'));
     expect(planned).toEqual(['address 10.0.0.99', 'address 10.0.0.20', 'target proxysql-01', 'target proxysql-02']);
     expect(await project.run(buildReconcileWork('lb-mariadb'))).toEqual(planned);
-    await allHealthy();
   });
 
   it('refuses changes that were not in the approved plan', async () => {
@@ -249,7 +286,8 @@ describe('draining a target', () => {
     expect(await project.run(drain)).toEqual(['target haproxy-01']);
     expect(balancer('lb-haproxy').targets).toHaveLength(1);
     expect(await project.run(drain)).toEqual([]);
-    await project.run(restore);
+    const preconditions = { isApproved: () => Promise.resolve(true), timeoutMs: 30_000, healthyBefore: [5432] };
+    await project.hetzner.apply(restore, preconditions, new AbortController().signal);
     expect(await project.check('healthy')).toMatch(/^pass/);
   });
 
@@ -272,7 +310,7 @@ describe('draining a target', () => {
     await project.run(drain);
     project.sandbox.fault({ method: 'POST', path: 'add_target', kind });
     project.sandbox.silence('haproxy-01', [6379]);
-    const preconditions = { isApproved: () => Promise.resolve(true), timeoutMs: 200 };
+    const preconditions = { isApproved: () => Promise.resolve(true), timeoutMs: 200, healthyBefore: [5432, 6379] };
     const doing = project.hetzner.apply(restore, preconditions, new AbortController().signal);
     await expect(doing).rejects.toThrow('haproxy-01 is back in lb-haproxy, but port 6379 is unhealthy');
   });

@@ -14,8 +14,18 @@ const resolveIds = ({ targets }: DesiredBalancer) => ({
   targets: targets.map(({ host }, index) => ({ host, serverId: 100 + index })),
 });
 
+const PORTS = [9999, ...desiredCloud.balancers.flatMap(({ services }) => services.map(({ listenPort }) => listenPort))];
+const NOTHING_WORKS: CurrentTarget['health'] = new Map(PORTS.map((port) => [port, 'unhealthy']));
+
 function serverTarget(serverId: number, isPrivate: boolean): CurrentTarget {
-  return { key: `server ${serverId}`, kind: 'server', serverId, name: `s${serverId}`, isPrivate, health: new Map() };
+  return {
+    key: `server ${serverId}`,
+    kind: 'server',
+    serverId,
+    name: `s${serverId}`,
+    isPrivate,
+    health: NOTHING_WORKS,
+  };
 }
 
 /** A model of each action according to Hetzner's documentation, independent of the code under test. */
@@ -155,6 +165,27 @@ describe('reconcile', () => {
         const strange = current?.services.filter(({ listenPort }) => listenPort === 9999) ?? [];
         expect(extras.services).toEqual(strange);
       }),
+      { numRuns: 300 },
+    );
+  });
+
+  it('changes no more than the timing of a port that is healthy or unknown on any target', () => {
+    fc.assert(
+      fc.property(
+        scenario,
+        fc.constantFrom('healthy' as const, 'unknown' as const),
+        ({ desired, prune, current }, status) => {
+          if (current === undefined) return;
+          const working = { ...serverTarget(902, true), health: new Map(PORTS.map((port) => [port, status])) };
+          const before = { ...current, targets: [...current.targets, working] };
+          const { actions } = reconcile(desired, before, { resolved: resolveIds(desired), prune });
+          const withoutTiming = (one: BalancerService) => ({ ...one, health: one.health.port });
+          for (const action of actions) {
+            if (action.do === 'update-service')
+              expect(withoutTiming(action.service)).toEqual(withoutTiming(action.from));
+          }
+        },
+      ),
       { numRuns: 300 },
     );
   });

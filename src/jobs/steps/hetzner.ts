@@ -2,6 +2,7 @@ import { RefusedError } from '../../core/errors.ts';
 import type { CloudChange, CloudPreview } from '../../hetzner/index.ts';
 import { getPlace, isLifeCycle, type CloudWork } from '../../modules/contract/cloud.ts';
 import type { HetznerStep } from '../../modules/contract/plan.ts';
+import { portsIn } from '../../modules/contract/services.ts';
 import type { Change } from '../run/events.ts';
 import { nameHost, toProblem, type Preview } from '../run/preview.ts';
 import { findHostState, hasSameLocks, type HostState, type RunState } from '../run/state.ts';
@@ -86,6 +87,20 @@ function requireLocks(host: string, current: RunState, earlier: RunState): void 
   });
 }
 
+/**
+ * The listen ports on which a target was healthy when this run took it out of its load balancer. None if an earlier run
+ * took it out, or if the work is not about a target.
+ */
+function readHealthyPorts(state: RunState, work: CloudWork): number[] {
+  if (!('target' in work)) return [];
+  const place = getPlace(work);
+  const isForSameTarget = (other: CloudWork) =>
+    'target' in other && other.target === work.target && getPlace(other) === place;
+  return state.plan.steps
+    .filter((step) => step.kind === 'hetzner' && step.work.some(isForSameTarget))
+    .flatMap(({ id }) => portsIn(findHostState(state, id, place)?.note?.healthyPorts));
+}
+
 /** Starts or continues the work of a step on one load balancer, zone or server. Throws when the worker must stop. */
 export async function workAtHetzner(
   context: WorkerContext,
@@ -101,11 +116,11 @@ export async function workAtHetzner(
     };
     const preconditions = { isApproved, timeoutMs: step.timeoutSeconds * 1000 };
     const work = findWork(step, host);
-    const writeNote = async (note: Record<string, string>, change: CloudChange) => {
+    const writeNote = async (note: Record<string, string>, change?: CloudChange) => {
       const after = await log.append((now) => {
         const found = findHostState(now, step.id, host);
         if (found?.status !== 'running' || found.note !== undefined) return undefined;
-        if (!wasShown(now, toChange(step, host, change))) return undefined;
+        if (change !== undefined && !wasShown(now, toChange(step, host, change))) return undefined;
         return { type: 'host.noted', step: step.id, host, attempt: found.attempt, note };
       });
       return findHostState(after, step.id, host)?.note;
@@ -113,7 +128,13 @@ export async function workAtHetzner(
     const perform = async (): Promise<CloudChange[]> => {
       if (work.do === 'fence') return performFence(context, work, preconditions, signal);
       if (isManagedElsewhere(context, work)) return [];
-      if (work.do !== 'power') return requireProject(context).apply(work, preconditions, signal);
+      if (work.do !== 'power') {
+        const noteHealthyPorts = async (ports: readonly number[]) => {
+          await writeNote({ healthyPorts: ports.join() });
+        };
+        const healthyBefore = readHealthyPorts(state, work);
+        return requireProject(context).apply(work, { ...preconditions, noteHealthyPorts, healthyBefore }, signal);
+      }
       return performPower(
         context,
         work,

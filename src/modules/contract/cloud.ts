@@ -97,11 +97,11 @@ export const CloudWork = z.discriminatedUnion('do', [
   z.object({ do: z.literal('reconcile'), balancer: DesiredBalancer, prune: z.boolean() }),
   /** Take one target out, provided that every port keeps another healthy target. */
   z.object({ do: z.literal('drain'), balancer: DesiredBalancer, target: z.string() }),
-  /** Put the target back and wait until all of its ports are healthy. */
+  /** Put the target back and wait until the ports that were healthy before it was taken out are healthy again. */
   z.object({ do: z.literal('restore'), balancer: DesiredBalancer, target: z.string() }),
-  /** Like `drain`, before the host stops. Nothing happens unless it is a healthy target. */
+  /** Like `drain`, before the host stops. Nothing happens unless it is a healthy, private target. */
   z.object({ do: z.literal('leave'), balancer: DesiredBalancer, target: z.string() }),
-  /** Like `restore`, after `leave`. It only waits for the ports that other targets serve. */
+  /** Like `restore`, after `leave`. */
   z.object({ do: z.literal('rejoin'), balancer: DesiredBalancer, target: z.string() }),
   /** Write DNS records, if their zone is in our project. */
   z.object({ do: z.literal('records'), zone: z.string(), records: z.array(DesiredRecord) }),
