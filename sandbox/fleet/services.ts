@@ -121,9 +121,11 @@ function planUpdate(call: Call): string[] {
   if (restarts === 'node') return restartNode(call);
   if (host.updates === undefined)
     return host.isOut ? [`::change rejoin ${host.name} brought back after an unfinished run`] : [];
+  const sparesVault = restarts === 'unless-vault' && findServices(host).some(({ name }) => name === 'vault');
+  const when = sparesVault ? ' when you are ready to unseal Vault' : '';
   const reboot =
-    restarts === 'none'
-      ? [`::check remark warn - A reboot is still needed for linux-image-amd64: type update ${host.name}`]
+    restarts === 'none' || sparesVault
+      ? [`::check remark warn - A reboot is still needed for linux-image-amd64: type update ${host.name}${when}`]
       : ['::fact reboots linux-image-amd64', `::fact interrupts ${listOpenPorts(host).join()}`];
   return [...(host.updates === 'offered' ? UPDATES : []), ...reboot];
 }

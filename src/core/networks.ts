@@ -1,4 +1,5 @@
 import { isIPv4 } from 'node:net';
+import { networkInterfaces } from 'node:os';
 
 function toNumber(address: string): number {
   return address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
@@ -43,4 +44,9 @@ export function nthAddress(network: string, n: number): string {
 export function withNetmask(network: string): string {
   const { first, size } = toRange(network);
   return `${toAddress(first)}/${toAddress(2 ** 32 - size)}`;
+}
+
+/** The IP addresses of this machine's network interfaces. */
+export function listLocalAddresses(): string[] {
+  return Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
 }

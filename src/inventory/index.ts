@@ -73,4 +73,11 @@ export function matchesHost(host: Host, reported: string): boolean {
 
 export type { Platform } from './platform-schema.ts';
 export { DEFAULT_PLATFORM, listLoadBalancers, parsePlatform, type LoadBalancer } from './platform.ts';
-export { formatInventory, listedHosts, parseInventory, type Host, type Inventory } from './servers.ts';
+export {
+  findOrchestrator,
+  formatInventory,
+  listedHosts,
+  parseInventory,
+  type Host,
+  type Inventory,
+} from './servers.ts';

@@ -1,6 +1,6 @@
 import { isIPv4 } from 'node:net';
 import { configError, type ValidationError } from '../core/errors.ts';
-import { overlaps } from '../core/networks.ts';
+import { listLocalAddresses, overlaps } from '../core/networks.ts';
 import { count } from '../core/text.ts';
 import { visibleText } from '../core/visible-text.ts';
 import { COLUMNS, describeCell, readCells, readHeader, type Header } from './header.ts';
@@ -34,6 +34,8 @@ export interface Inventory {
   hosts: Host[];
   /** Hosts of other environments: listed, but never checked or changed. */
   otherHosts?: Host[];
+  /** Of several rows with the role `orchestrator`, the name of the local one. Read it with `findOrchestrator`. */
+  localOrchestrator?: string;
   /** The settings of platform.yaml, with their defaults. */
   platform: Platform;
   /** KEYBUZZ_SSH_PORT; read it with `getSshPort`. */
@@ -198,9 +200,32 @@ function k3sFaults(hosts: readonly Host[], { k3s }: Platform, header: Header): V
   });
 }
 
+const isOrchestratorRow = ({ role }: Host): boolean => role === 'orchestrator';
+
+/** Of several rows with the role `orchestrator`, the row that has an address of this machine. */
+function findLocalOrchestrator(hosts: readonly Host[], listAddresses: () => string[]): Host | undefined {
+  const rows = hosts.filter(isOrchestratorRow);
+  if (rows.length < 2) return undefined;
+  const local = listAddresses();
+  return rows.find(({ privateIp, publicIp }) => local.includes(privateIp) || local.includes(publicIp));
+}
+
+/**
+ * The host on which KeyBuzz runs, and which sends its test writes. Of several rows with the role `orchestrator`, such as
+ * an old bastion and the current one, it is the row whose address is local, or else the first. Undefined if no row has
+ * that role.
+ */
+export function findOrchestrator({ hosts, localOrchestrator }: Inventory): Host | undefined {
+  return hosts.find(({ name }) => name === localOrchestrator) ?? hosts.find(isOrchestratorRow);
+}
+
 /** The orchestrator's ENV, and the rows that leave in doubt which hosts belong to it. */
-function findEnvironment(hosts: readonly Host[], header: Header): { env: string; faults: ValidationError[] } {
-  const orchestrators = hosts.filter(({ role }) => role === 'orchestrator');
+function findEnvironment(
+  hosts: readonly Host[],
+  local: Host | undefined,
+  header: Header,
+): { env: string; faults: ValidationError[] } {
+  const orchestrators = local === undefined ? hosts.filter(isOrchestratorRow) : [local];
   const deciding = orchestrators.length > 0 ? orchestrators : hosts;
   const [first] = deciding;
   if (first === undefined || hosts.every(({ env }) => env === first.env)) return { env: first?.env ?? '', faults: [] };
@@ -216,9 +241,14 @@ function findEnvironment(hosts: readonly Host[], header: Header): { env: string;
 
 /**
  * Parses servers.tsv as an editor or a spreadsheet saves it. Throws one ConfigError that lists every fault with line,
- * column and fix.
+ * column and fix. `listAddresses` returns the IP addresses of the machine on which this process runs.
  */
-export function parseInventory(content: Buffer | string, file: string, platform = DEFAULT_PLATFORM): Inventory {
+export function parseInventory(
+  content: Buffer | string,
+  file: string,
+  platform = DEFAULT_PLATFORM,
+  listAddresses = listLocalAddresses,
+): Inventory {
   const text = visibleText(content);
   const delimiter = detectDelimiter(text);
   const [first, ...body] = readRows(text, { file, delimiter, columns: COLUMNS.length });
@@ -234,7 +264,8 @@ export function parseInventory(content: Buffer | string, file: string, platform 
       fix: 'Add a row for each host.',
     });
   }
-  const { env, faults: doubts } = findEnvironment(hosts, header);
+  const local = findLocalOrchestrator(hosts, listAddresses);
+  const { env, faults: doubts } = findEnvironment(hosts, local, header);
   const managed = hosts.filter((host) => host.env === env);
   // An invalid row may be the orchestrator's.
   if (faults.length === 0)
@@ -245,6 +276,7 @@ export function parseInventory(content: Buffer | string, file: string, platform 
     platform,
     hosts: managed,
     otherHosts: hosts.filter((host) => host.env !== env),
+    ...(local && { localOrchestrator: local.name }),
   };
 }
 

@@ -1,10 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import PQueue from 'p-queue';
 import { readSettings } from '../config/installation.ts';
 import { ExternalError, HostError } from '../core/errors.ts';
-import { overlaps } from '../core/networks.ts';
+import { listLocalAddresses, overlaps } from '../core/networks.ts';
 import { projectFile } from '../core/project-file.ts';
 import { quote } from '../core/quote.ts';
 import { count, listNames } from '../core/text.ts';
@@ -47,7 +46,7 @@ function onEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promi
 
 /** Nobody can intercept a connection to this machine's own address. */
 function isThisHost({ address }: Pick<SshTarget, 'address'>): boolean {
-  return Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address));
+  return listLocalAddresses().includes(address);
 }
 
 async function scan(target: SshTarget, known: KnownHosts): Promise<Scan> {

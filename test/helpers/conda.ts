@@ -50,10 +50,13 @@ export const NTFY: CondaPackages = { name: 'ntfy', pins: ['ntfy=2.21.0'] };
 /** The release series that Debian 13 has. */
 export const RESTIC: CondaPackages = { name: 'restic', pins: ['restic=0.18.1'] };
 
+/** Vault as the platform runs it: a server that starts sealed. */
+export const VAULT: CondaPackages = { name: 'vault', pins: ['vault=2.0.1'] };
+
 export const RUFF: CondaPackages = { name: 'ruff', pins: ['ruff=0.16.9'] };
 
 /** Everything that tests on booted hosts use. */
-const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES, OLD_POSTGRESQL, NODE];
+const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES, OLD_POSTGRESQL, NODE, VAULT];
 
 const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'keybuzz-tests');
 const computeSha256 = (data: string | Buffer) => createHash('sha256').update(data).digest('hex');

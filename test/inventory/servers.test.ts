@@ -2,7 +2,13 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { ConfigError } from '../../src/core/errors.ts';
 import { visibleText } from '../../src/core/visible-text.ts';
-import { formatInventory, parseInventory, type Host } from '../../src/inventory/index.ts';
+import {
+  DEFAULT_PLATFORM,
+  findOrchestrator,
+  formatInventory,
+  parseInventory,
+  type Host,
+} from '../../src/inventory/index.ts';
 
 const HEADER = 'ENV IP_PUBLIQUE HOSTNAME IP_PRIVEE FQDN USER_SSH POOL ROLE SUBROLE DOCKER_STACK CORE NOTES'
   .split(' ')
@@ -198,6 +204,21 @@ describe('parseInventory', () => {
     expect(listErrors(HEADER, row({ role }), row({ ...SECOND, ...second }))).toEqual([
       expect.stringContaining(`line 3, ENV (column 1): ${expected}`),
     ]);
+  });
+
+  it.each([
+    ['the row whose private address is local', ['10.0.0.251'], 'prod', 'install-v3'],
+    ['the row whose public address is local', ['203.0.113.251'], 'prod', 'install-v3'],
+    ['the local row, which also decides the environment', ['10.0.0.251'], 'old', 'install-v3'],
+    ['the first row if none is local', ['127.0.0.1'], 'prod', 'install-01'],
+  ])('takes as the orchestrator %s', (_, addresses, firstEnv, expected) => {
+    const current = { name: 'install-v3', privateIp: '10.0.0.251', publicIp: '203.0.113.251', fqdn: 'v3.keybuzz.io' };
+    const rows = [
+      row({ env: firstEnv, name: 'install-01', role: 'orchestrator' }),
+      row({ ...current, role: 'orchestrator' }),
+    ];
+    const inventory = parseInventory([HEADER, ...rows].join('\n'), 'servers.tsv', DEFAULT_PLATFORM, () => addresses);
+    expect(findOrchestrator(inventory)?.name).toBe(expected);
   });
 
   it('refuses a file without hosts', () => {

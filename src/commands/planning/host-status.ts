@@ -1,10 +1,9 @@
-import { select } from '../../inventory/index.ts';
+import { findOrchestrator, select } from '../../inventory/index.ts';
 import { BACKUP } from '../../modules/backup/index.ts';
 import { listSources } from '../../modules/backup/sources.ts';
 import { hostsOfModule, type Module } from '../../modules/contract/module.ts';
 import type { Plan } from '../../modules/contract/plan.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
-import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import type { PlannedRun } from './plan.ts';
 import { buildStage, planOfStages, type PlanSources } from './stages.ts';

@@ -1,9 +1,8 @@
 import { CommandError } from '../../core/errors.ts';
-import { hostNamed, select, type Host } from '../../inventory/index.ts';
+import { findOrchestrator, hostNamed, select, type Host } from '../../inventory/index.ts';
 import { listGating } from '../../modules/contract/checks.ts';
 import { type Module, type Restarted, hostsOfModule } from '../../modules/contract/module.ts';
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
-import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { BOOT_SCRIPT, checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import type { PlanSources } from './stages.ts';
 

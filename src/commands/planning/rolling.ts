@@ -1,11 +1,10 @@
 import { CommandError } from '../../core/errors.ts';
-import { select, type Host, type Selector } from '../../inventory/index.ts';
-import { CANARIES, OTHER_GROUPS } from '../../modules/base/batches.ts';
+import { findOrchestrator, select, type Host, type Selector } from '../../inventory/index.ts';
+import { CANARIES, listAlike } from '../../modules/base/batches.ts';
 import { listGating, ONE_PRIMARY } from '../../modules/contract/checks.ts';
 import type { Module, Role } from '../../modules/contract/module.ts';
 import type { Inputs, Plan, Stage, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
-import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { withoutSource } from '../../modules/shared/ports.ts';
 import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
@@ -108,15 +107,15 @@ function planTurns(
   const locks = locksOn(hosts.flatMap((host) => modulesOn(host, sources)));
   const turns = hosts
     .map((host) => {
-      const groups = OTHER_GROUPS.filter((selector) => matches(host, selector)).map((one) =>
-        Object.values(one).join('-'),
-      );
-      const clusters = [...listClusters(host, sources).map(({ name }) => name), ...groups];
-      return { host, phase: findPhase(host, sources), clusters };
+      const modules = listClusters(host, sources).map(({ name }) => name);
+      const alike = listAlike(host, sources.inventory).length > 1 ? [`${host.role}/${host.subrole}`] : [];
+      // The hosts that are alike are mostly those of the host's module, so they only count if it has none.
+      const weight = Math.max(modules.length, alike.length);
+      return { host, weight, place: { phase: findPhase(host, sources), clusters: [...modules, ...alike] } };
     })
     // Hosts that hold up the most others come first.
-    .sort((a, b) => a.phase - b.phase || b.clusters.length - a.clusters.length)
-    .map(({ host, ...place }, index) => {
+    .sort((a, b) => a.place.phase - b.place.phase || b.weight - a.weight)
+    .map(({ host, place }, index) => {
       const prefix = `${index + 1}-`;
       const steps = listSteps(host, getInputs(host), sources).map((step) => withPrefix(step, prefix));
       const preparation = command.verb === 'update' ? { preparation: `${prefix}download` } : {};
@@ -160,9 +159,13 @@ export function planUpdate(
   const { inventory, modules } = sources;
   const module = modules.find(({ name }) => name === target);
   const hosts = module ? listOwnHosts(module, sources) : select(inventory, target === ALL ? {} : { name: target });
+  const chooseRestarts = (name: string) => {
+    if (name === target) return 'outdated';
+    return inventory.platform.hosts.manualRestart.includes(name) ? 'none' : 'unless-vault';
+  };
   const getInputs = ({ name }: Host) => ({
     PACKAGES: allPackages ? 'all' : 'security',
-    RESTARTS: name !== target && inventory.platform.hosts.manualRestart.includes(name) ? 'none' : 'outdated',
+    RESTARTS: chooseRestarts(name),
     NODE_PORTS: [],
   });
   const title = `update ${target}${allPackages ? ' --all-packages' : ''}`;

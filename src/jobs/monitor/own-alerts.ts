@@ -1,5 +1,5 @@
 import { listNames } from '../../core/text.ts';
-import { select, type Inventory } from '../../inventory/index.ts';
+import { findOrchestrator, select, type Inventory } from '../../inventory/index.ts';
 import type { HostAnswer } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { portsIn, SERVICES_MODULE } from '../../modules/contract/services.ts';
@@ -62,8 +62,9 @@ async function observeDisks(
   alerts: AlertStore,
   { module, reports, at }: Round,
 ): Promise<void> {
+  const orchestrator = findOrchestrator(inventory);
   const results = module
-    .assess({ ...inventory, hosts: select(inventory, { role: 'orchestrator' }) }, reports)
+    .assess({ ...inventory, hosts: inventory.hosts.filter((host) => host === orchestrator) }, reports)
     .filter(({ check }) => check === 'disk');
   const observations = results
     .filter(({ answer }) => answer === 'fail')

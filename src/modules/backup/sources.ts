@@ -1,5 +1,5 @@
 import { ConfigError } from '../../core/errors.ts';
-import { select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
+import { findOrchestrator, select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
 import type { BackupSource } from '../contract/backups.ts';
 import type { Module } from '../contract/module.ts';
 
@@ -25,23 +25,15 @@ const UNCOVERED: Readonly<Record<string, Selector>> = {
 
 /** The off-site copy comes last, so that it has the others' backups. */
 function listAll(modules: readonly Owner[], inventory: Inventory): Source[] {
-  const own = (name: string, role: string, schedule: Source['schedule']): Source[] =>
-    select(inventory, { role })
-      .slice(0, 1)
-      .map((host) => ({
-        name,
-        kind: name,
-        module: 'backup',
-        hosts: [host],
-        schedule,
-        access: [],
-        fetch: [],
-        replace: [],
-      }));
+  const own = (name: string, host: Host | undefined, schedule: Source['schedule']): Source[] =>
+    host === undefined
+      ? []
+      : [{ name, kind: name, module: 'backup', hosts: [host], schedule, access: [], fetch: [], replace: [] }];
+  const [backupHost] = select(inventory, { role: 'backup' });
   return [
     ...modules.flatMap(({ name, backups }) => backups?.(inventory).map((one) => ({ ...one, module: name })) ?? []),
-    ...own(OWN_STATE, 'orchestrator', 'hourly'),
-    ...(inventory.platform.backup.offSite === undefined ? [] : own(OFF_SITE, 'backup', 'afterHourly')),
+    ...own(OWN_STATE, findOrchestrator(inventory), 'hourly'),
+    ...(inventory.platform.backup.offSite === undefined ? [] : own(OFF_SITE, backupHost, 'afterHourly')),
   ];
 }
 

@@ -1,11 +1,16 @@
-import { select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
+import { findOrchestrator, select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
 import type { Role } from '../contract/module.ts';
 
 /** Most hosts to change at the same time. */
 export const BATCH_HOSTS_MAX = 10;
 
-/** Hosts that belong to no module, but of which only some may be down at once. */
-export const OTHER_GROUPS: readonly Selector[] = [{ role: 'mail', subrole: 'mx' }];
+/**
+ * The hosts with the same role and subrole as this host, including the host itself. They stand in for each other, as three
+ * Vault nodes or two mail exchangers do, so they must not be down together even if no module knows them.
+ */
+export function listAlike({ role, subrole }: Host, inventory: Inventory): Host[] {
+  return select(inventory, { role, subrole });
+}
 
 /** One in this many hosts of a group may be changed at once, but always one: 1 of 3 nodes, 1 of 5 workers, 2 of 8. */
 const GROUP_SHARE = 4;
@@ -20,15 +25,16 @@ type Kind = 'canary' | 'standalone' | 'member';
  * and the orchestrator, where the bot runs, last and alone.
  */
 export function splitIntoBatches(inventory: Inventory, roles: readonly Role[]): Host[][] {
-  const groups = [...roles.map(({ hosts }) => hosts), ...OTHER_GROUPS].map((selector) => select(inventory, selector));
-  const findGroups = (host: Host) => groups.filter((group) => group.includes(host));
+  const ofModules = roles.map(({ hosts }) => select(inventory, hosts));
+  const findGroups = (host: Host) =>
+    [...ofModules, listAlike(host, inventory)].filter((group) => group.length > 1 && group.includes(host));
   const canaries = CANARIES.flatMap((selector) => select(inventory, selector));
   const classify = (host: Host): Kind =>
     canaries.includes(host) ? 'canary' : findGroups(host).length > 0 ? 'member' : 'standalone';
   const sorted = (hosts: readonly Host[], kinds: readonly Kind[]) =>
     kinds.flatMap((kind) => hosts.filter((host) => classify(host) === kind));
 
-  const last = select(inventory, { role: 'orchestrator' });
+  const last = inventory.hosts.filter((host) => host === findOrchestrator(inventory));
   const others = inventory.hosts.filter((host) => !last.includes(host));
   const batches: Host[][] = [];
   // Members fit into few batches, so they are placed before standalone hosts, which fill the gaps.

@@ -1,4 +1,4 @@
-import { listLoadBalancers, select, getSshPort, type Host, type Inventory } from '../../inventory/index.ts';
+import { findOrchestrator, listLoadBalancers, getSshPort, type Host, type Inventory } from '../../inventory/index.ts';
 import type { Roles } from '../contract/module.ts';
 import type { Inputs } from '../contract/plan.ts';
 import { listPortNumbers } from '../shared/ports.ts';
@@ -9,7 +9,7 @@ export function hostInputs(host: Host, inventory: Inventory, clusters: readonly 
   const rules = listFirewallRules(host, inventory, clusters);
   const clusterRules = rules.filter(({ isClusterOnly }) => isClusterOnly);
   const { platform } = inventory;
-  const [orchestrator = host] = select(inventory, { role: 'orchestrator' });
+  const orchestrator = findOrchestrator(inventory) ?? host;
   const pairs = (values: Readonly<Record<string, string>>) =>
     Object.entries(values).map(([key, value]) => `${key}=${value}`);
   return {

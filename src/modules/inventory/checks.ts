@@ -6,7 +6,10 @@ import { isUnused, missingHosts } from '../shared/roles.ts';
 import type { Fleet, ModuleRoles } from './state.ts';
 
 /** KeyBuzz itself needs a host, as modules do. */
-const BOT: ModuleRoles = { title: 'KeyBuzz', roles: { orchestrator: { hosts: { role: 'orchestrator' }, count: 1 } } };
+const BOT: ModuleRoles = {
+  title: 'KeyBuzz',
+  roles: { orchestrator: { hosts: { role: 'orchestrator' }, count: 1, isMinimum: true } },
+};
 
 /** The module's checks, in the order of their results. */
 export const CHECKS: Check<Fleet>[] = [

@@ -1,5 +1,5 @@
 import { listNames, withoutFullStop } from '../../core/text.ts';
-import { select, type Host, type Inventory } from '../../inventory/index.ts';
+import { findOrchestrator, select, type Host, type Inventory } from '../../inventory/index.ts';
 import type { CheckResult, CheckSpec, HostAnswer } from '../contract/checks.ts';
 import type { Probe, Roles } from '../contract/module.ts';
 import { readReport, text } from './facts.ts';
@@ -37,7 +37,7 @@ function planAttempts(roles: Roles, inventory: Inventory): { targets: Target[]; 
     ),
   }));
   const admitted = new Set(opened.flatMap(({ ports }) => ports.flatMap(({ sources }) => sources)));
-  const candidates = [...select(inventory, { role: 'orchestrator' }), ...inventory.hosts];
+  const candidates = [findOrchestrator(inventory) ?? [], inventory.hosts].flat();
   return {
     targets: opened.flatMap(({ host, ports }) =>
       ports.length === 0 ? [] : { host, ports: ports.flatMap(listPortNumbers) },

@@ -1,10 +1,10 @@
-import type { Host } from '../../inventory/index.ts';
+import { findOrchestrator, type Host } from '../../inventory/index.ts';
 import { listGating } from '../contract/checks.ts';
 import type { Module, Restarted, Role } from '../contract/module.ts';
 import type { Inputs } from '../contract/plan.ts';
 import { defineModule, type Definition, type Tasks } from './define-module.ts';
 import { clusterInputs } from './inputs.ts';
-import { findProbeHost, listMembers, findOrchestrator, type Site } from './roles.ts';
+import { findProbeHost, listMembers, type Site } from './roles.ts';
 import { checksStep, type ScriptTask, type Task } from './steps.ts';
 
 /** How a cluster loses a node and gets it back: in a failover, drill, restart or reboot. See scripts/lib/life-cycle.sh. */

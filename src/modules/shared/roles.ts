@@ -1,5 +1,5 @@
 import { ConfigError } from '../../core/errors.ts';
-import { select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
+import { findOrchestrator, select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
 import type { Port, Role, Roles } from '../contract/module.ts';
 
 /** The nodes of a cluster: with three, one can be lost and two still form a majority. */
@@ -71,11 +71,6 @@ export function withAnySize<R extends string>(roles: Readonly<Record<R, Role>>):
 /** The hosts of all roles; one that has two of them is listed twice. */
 export function listMembers<R extends string>(roles: Readonly<Record<R, Role>>, site: Site<R>): Host[] {
   return (Object.keys(roles) as R[]).flatMap((role) => site[role]);
-}
-
-/** The orchestrator, which runs write probes during a failover; undefined when the inventory has none. */
-export function findOrchestrator(inventory: Inventory): Host | undefined {
-  return select(inventory, { role: 'orchestrator' })[0];
 }
 
 /** The orchestrator. Throws ConfigError when the inventory has none. */

@@ -1,12 +1,7 @@
-import { existsSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { install, KUBERNETES } from '../../helpers/conda.ts';
+import { KUBERNETES } from '../../helpers/conda.ts';
 import type { Fleet } from '../host/fleet.ts';
-import { ensureImage } from '../host/image.ts';
-import { withLock } from '../host/lock.ts';
-import { must } from '../host/process.ts';
-import { fleetSettings } from '../host/settings.ts';
+import { sharePrograms } from '../host/shared-programs.ts';
 import { quoted, shell, shellFile } from '../shell.ts';
 
 const FIRST = 'k8s-master-01';
@@ -27,17 +22,6 @@ export interface Cluster {
   apply(...objects: object[]): Promise<void>;
   /** Pushes an image of BusyBox that runs this shell script, and resolves to the digits of its digest. */
   push(name: string, tag: string, script: string): Promise<string>;
-}
-
-/** Copies conda-forge's programs to where hosts see them: /srv/repo/kubernetes. */
-async function sharePrograms(): Promise<void> {
-  const { repo } = await ensureImage(fleetSettings(), () => undefined);
-  const target = join(repo, 'kubernetes');
-  await withLock(`${target}.lock`, async () => {
-    if (existsSync(target)) return;
-    await must(['cp', '-aT', join(await install(KUBERNETES), 'bin'), `${target}.partial`]);
-    await rename(`${target}.partial`, target);
-  });
 }
 
 /** Runs a script of this folder on a host. */
@@ -62,7 +46,7 @@ export function clusterOn(fleet: Fleet): Cluster {
 
 /** Makes a cluster of the fleet's empty masters and workers, and waits until its system pods are ready. */
 export async function startCluster(fleet: Fleet): Promise<Cluster> {
-  await sharePrograms();
+  await sharePrograms(KUBERNETES);
   const masters = fleet.hosts.filter(({ name }) => name.startsWith('k8s-master-'));
   const workers = fleet.hosts.filter(({ name }) => name.startsWith('k8s-worker-'));
   const nodes = [...masters, ...workers];

@@ -1,8 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { planRollingRestart, planUpdate } from '../../../src/commands/planning/rolling.ts';
 import { withScopes } from '../../../src/commands/planning/scopes.ts';
+import { select } from '../../../src/inventory/index.ts';
 import type { NextAction } from '../../../src/jobs/run/decide.ts';
-import { listTurns } from '../../../src/jobs/run/turns.ts';
+import { listPeers, listTurns } from '../../../src/jobs/run/turns.ts';
 import { listStages, type Plan } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { proxysql, redis } from '../../../src/modules/services.ts';
@@ -71,10 +72,7 @@ describe('a rolling run', () => {
 
     expect(clusters.map(most)).toEqual(clusters.map(() => 1));
     expect([most(/./), most(/redis|^db-|queue/), order.length]).toEqual([10, 3, 52]);
-    expect([moments[0], moments.at(-1)]).toEqual([
-      ['app-01', 'app-02', 'app-03', 'app-04', 'builder-01'],
-      ['install-01'],
-    ]);
+    expect([moments[0], moments.at(-1)]).toEqual([['app-01', 'builder-01'], ['install-01']]);
     expect([/redis/, /^db-/].map((names) => order.findLast((host) => names.test(host)))).toEqual(PRIMARIES);
   });
 
@@ -104,6 +102,19 @@ describe('a rolling plan', () => {
   it('needs the permission of every cluster on a host', () => {
     const { scopes = [] } = withScopes(planUpdate({ target: 'haproxy-01' }, SOURCES).plan, SOURCES);
     expect(scopes.map(({ module }) => module)).toEqual(['postgresql', 'redis', 'rabbitmq', 'lb', 'services']);
+  });
+
+  it('lets hosts with the same role and subrole take turns, although no module knows them', () => {
+    const [vault] = select(inventory, { name: 'vault-01' });
+    if (vault === undefined) throw new Error('no vault-01');
+    const hosts = [...inventory.hosts, { ...vault, name: 'vault-02' }, { ...vault, name: 'vault-03' }];
+    const { plan } = planUpdate({ target: 'all' }, { ...SOURCES, inventory: { ...inventory, hosts } });
+    const turns = listTurns(new RunSimulator(requested(plan)).state);
+    const listPeerNames = (name: string) =>
+      turns.filter(({ host }) => host === name).flatMap((turn) => listPeers(turn, turns).map(({ host }) => host));
+    expect(listPeerNames('vault-01')).toEqual(['vault-02', 'vault-03']);
+    expect(listPeerNames('mail-mx-01')).toEqual(['mail-mx-02']);
+    expect(listPeerNames('crm-01')).toEqual([]);
   });
 
   it.each([

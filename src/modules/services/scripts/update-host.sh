@@ -3,7 +3,7 @@
 #
 # Purpose: update this host's packages and restart what runs old code, or restart its node. The plan shows all actions at once.
 # Inputs: ACTION (download, install, restart or finish), PACKAGES (security, all or none), APPROVED (empty for the first plan),
-#         RESTARTS (outdated, none, or node: the services on NODE_PORTS).
+#         RESTARTS (outdated; none; unless-vault: none if Vault runs, else outdated; or node: the services on NODE_PORTS).
 # Changes: packages and services; notes in /var/lib/keybuzz. The first plan refreshes apt's package lists.
 
 plan() {
@@ -21,7 +21,13 @@ plan() {
   fi
   read_running
   if [[ $RESTARTS == node ]]; then find_node; else find_outdated; fi
-  if [[ $RESTARTS == none ]]; then report_outdated; else plan_interruptions; fi
+  if [[ $RESTARTS == none ]]; then
+    report_outdated
+  elif must_spare_vault; then
+    report_outdated ' when you are ready to unseal Vault'
+  else
+    plan_interruptions
+  fi
   if [[ -e $RUNNING_NOTE ]]; then change rejoin "$HOST" "brought back after an unfinished run"; fi
   while read -r name; do
     if use_listed "$name" && ! is_up; then change service "$name" start; fi
@@ -103,7 +109,7 @@ main() {
     *)
       restore_policy
       start_noted
-      if [[ $RESTARTS != outdated ]]; then return 0; fi
+      if [[ $RESTARTS == none || $RESTARTS == node ]] || must_spare_vault; then return 0; fi
       find_outdated
       report_outdated
       ;;

@@ -83,11 +83,28 @@ find_node() {
   if ((${#TO_RESTART[@]} == 0)); then refuse "No node is running on $HOST." "See services $HOST."; fi
 }
 
+# Succeeds if a server of Vault, or of its fork OpenBao, runs on this host. /proc also lists the processes of containers
+# and pods. A Vault agent doesn't count, since it needs no unsealing.
+vault_runs() {
+  local file
+  local -a words
+  for file in /proc/[0-9]*/cmdline; do
+    # The process may have ended meanwhile.
+    mapfile -d '' -n 2 words 2>/dev/null <"$file" || continue
+    if [[ ${words[0]:-} =~ (^|/)(vault|bao)$ && ${words[1]:-} == server ]]; then return 0; fi
+  done
+  return 1
+}
+
+# Vault starts sealed, and it stays sealed until a person unseals it.
+must_spare_vault() { [[ $RESTARTS == unless-vault ]] && vault_runs; }
+
+# report_outdated [<end of the advice>]
 report_outdated() {
   if [[ -n $REBOOT_CAUSE ]]; then
-    remark "A reboot is still needed for $REBOOT_CAUSE: type update $HOST"
+    remark "A reboot is still needed for $REBOOT_CAUSE: type update $HOST${1:-}"
   elif ((${#TO_RESTART[@]} > 0)); then
-    remark "Old code keeps running in ${TO_RESTART[*]}: type update $HOST"
+    remark "Old code keeps running in ${TO_RESTART[*]}: type update $HOST${1:-}"
   fi
 }
 
