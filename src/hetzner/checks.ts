@@ -92,7 +92,7 @@ function assessHealth(all: readonly Comparison[]): CloudCheck {
   for (const { desired, current, difference } of all) {
     if (current === undefined) found.unknowns.push(`${desired.name} does not exist`);
     for (const target of current?.targets ?? []) {
-      // Somebody else's target may be there for somebody else's port, as Kubernetes masters are for 6443.
+      // A target that KeyBuzz doesn't manage may not serve our ports. Kubernetes masters, for example, serve only 6443.
       if (target.kind === 'label_selector' || difference?.extras.targets.includes(target)) continue;
       const unhealthy = desired.services.flatMap(({ listenPort }) => {
         total += 1;

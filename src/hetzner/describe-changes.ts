@@ -41,7 +41,8 @@ function describeUpdate(from: BalancerService, to: BalancerService): string {
 
 /** Tells people why a port keeps settings that are not KeyBuzz's. */
 export function describeWithheld({ from, service }: ServiceUpdate): string {
-  return `port ${from.listenPort} works, so KeyBuzz does not change it (${describeUpdate(from, service)})`;
+  const difference = describeUpdate(from, service);
+  return `port ${from.listenPort} may be in use, so KeyBuzz leaves it as it is and does not make this change: ${difference}`;
 }
 
 const prefixed = (health: BalancerService['health']) =>

@@ -68,8 +68,8 @@ function targetActions(resolved: Resolved, current: readonly CurrentTarget[], re
  * The actions that lead from the current to the desired state, in an order that Hetzner accepts: create, attach to the
  * network (detaching removes all private targets), services, targets one by one, and last disable the public interface.
  * Services and targets that are not ours are removed only with `prune`. A port that works keeps its destination, its
- * protocol and its health check, since nothing proves that ours would work too. Once some of the actions are done, it
- * returns exactly the remaining ones.
+ * protocol and its health check, because KeyBuzz's settings might not work there. If some of the actions are already
+ * done, `reconcile` returns exactly the remaining actions.
  */
 export function reconcile(
   desired: DesiredBalancer,
@@ -104,7 +104,7 @@ export function reconcile(
   return { actions, extras, withheld };
 }
 
-/** Reasons why the actions would fail halfway, or would take its address from a load balancer that works. */
+/** Reasons why the actions would fail halfway, or would change the address of a load balancer that works. */
 export function findObstacles(
   desired: DesiredBalancer,
   current: CurrentBalancer | undefined,
@@ -122,10 +122,10 @@ export function findObstacles(
   const detach = actions.find((action) => action.do === 'detach');
   if (detach !== undefined && current?.services.some((service) => mayWork(current.targets, service))) {
     found.push({
-      reason: `It works at ${detach.address}, and its clients would lose that address if it moved to ${desired.address}`,
+      reason: `${desired.name} may be in use at ${detach.address}, and moving it to ${desired.address} would cut off its clients`,
       fix:
-        `Set its address to ${detach.address} in \`loadBalancers\` of platform.yaml. ` +
-        'To move it on purpose, first detach it from that network at Hetzner.',
+        `Set the address of ${desired.name} to ${detach.address} under \`loadBalancers\` in platform.yaml. ` +
+        'To move the load balancer anyway, first detach it from its private network at Hetzner.',
     });
   }
   const names = extras.targets.filter(({ isPrivate }) => !isPrivate).map(({ name }) => name);

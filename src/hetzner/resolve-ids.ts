@@ -30,7 +30,7 @@ function findAddressConflict({ name, address }: DesiredBalancer, project: Projec
     private_net.some((net) => net.network === networkId && [net.ip, ...net.alias_ips].includes(address)),
   );
   if (server !== undefined) {
-    const fix = `Give ${name} a free address in \`loadBalancers\` of platform.yaml.`;
+    const fix = `Give ${name} a free address under \`loadBalancers\` in platform.yaml.`;
     return [{ reason: `${address} is already used by server ${server.name}`, fix }];
   }
   const other = project.balancers.find(
@@ -38,8 +38,8 @@ function findAddressConflict({ name, address }: DesiredBalancer, project: Projec
   );
   if (other === undefined) return [];
   const fix =
-    `If ${other.name} has the job of ${name}, write its name in \`loadBalancers\` of platform.yaml. ` +
-    `Otherwise give ${name} a free address there.`;
+    `To use ${other.name} instead of creating ${name}, set the name to ${other.name} under \`loadBalancers\` in platform.yaml. ` +
+    `To keep both, give ${name} a free address in that file.`;
   return [{ reason: `${address} is already used by load balancer ${other.name}`, fix }];
 }
 

@@ -142,7 +142,10 @@ describe('The monitor', () => {
   it('keeps checking a module while the checks of other modules hang', async () => {
     const wakeUps = ['maria-01', 'proxysql-01', 'queue-01'].map((host) => fleet.lines.get(host)?.silence());
     await openWorker(['redis', 'mariadb', 'proxysql', 'rabbitmq']);
-    closers.push(() => Promise.resolve(wakeUps.forEach((wakeUp) => wakeUp?.())));
+    closers.push(() => {
+      for (const wakeUp of wakeUps) wakeUp?.();
+      return Promise.resolve();
+    });
     const times = new Set<string | undefined>();
     await untilGiven(async () => times.add((await latest())?.at).size > 5 || undefined, 'five results of redis');
     // The other modules still wait for their first answer.

@@ -152,7 +152,9 @@ describe('deploy lb', () => {
     await project.deploy();
     balancer('lb-mariadb').name = 'lb-proxysql';
     const { obstacles } = await project.hetzner.preview(buildReconcileWork('lb-mariadb'), new AbortController().signal);
-    expect(obstacles.map(({ fix }) => fix).join()).toMatch(/^If lb-proxysql has the job of lb-mariadb, write its name/);
+    expect(obstacles.map(({ fix }) => fix).join()).toMatch(
+      /^To use lb-proxysql instead of creating lb-mariadb, set the name/,
+    );
   });
 
   describe.each([
@@ -169,7 +171,9 @@ describe('deploy lb', () => {
 
     it('leaves the port alone while it works, also with --prune, and warns', async () => {
       expect(await project.run(buildReconcileWork('lb-mariadb', true))).toEqual([]);
-      expect(await project.check('services')).toMatch(/^warn: lb-mariadb: port 3306 works, so KeyBuzz does not change/);
+      expect(await project.check('services')).toMatch(
+        /^warn: lb-mariadb: port 3306 may be in use, so KeyBuzz leaves it/,
+      );
       expect(await project.check('lb-mariadb')).toMatch(/^pass/);
     });
 
@@ -186,7 +190,9 @@ describe('deploy lb', () => {
     balancer('lb-mariadb').network = { id: project.sandbox.networkId, ip: '10.0.0.99' };
     expect(await project.check('address')).toContain('lb-mariadb has 10.0.0.99, not 10.0.0.20');
     const preview = () => project.hetzner.preview(buildReconcileWork('lb-mariadb'), new AbortController().signal);
-    expect((await preview()).obstacles).toMatchObject([{ reason: expect.stringContaining('works at 10.0.0.99') }]);
+    expect((await preview()).obstacles).toMatchObject([
+      { reason: expect.stringContaining('may be in use at 10.0.0.99') },
+    ]);
 
     for (const host of ['proxysql-01', 'proxysql-02']) project.sandbox.silence(host, [3306]);
     await until(async () => (await preview()).obstacles.length === 0, 'no port works');

@@ -169,7 +169,7 @@ describe('reconcile', () => {
     );
   });
 
-  it('changes no more than the timing of a port that is healthy or unknown on any target', () => {
+  it('changes only the timing of the health check on a port that is healthy or unknown on any target', () => {
     fc.assert(
       fc.property(
         scenario,

@@ -97,9 +97,9 @@ function refusedBy(reason: string): ExternalError {
 }
 
 /**
- * Tells whether a socket's frames are stale. They are once this process was paused for longer than a connection
- * survives: the frames have then waited in the kernel's buffer for an unknown time, and a slash command has no timestamp.
- * Slack has already told the person that such a command failed.
+ * Tells whether a socket's frames are stale. Frames are stale if this process was paused for longer than the ping timeout.
+ * They have then waited in the kernel's buffer for an unknown time. A slash command has no timestamp, so we can't check its
+ * age. Slack has already told the person that such a command failed.
  */
 function watchStaleness(): { isStale(): boolean; stop(): void } {
   let wasPaused = watchProcessPause(SERVER_PING_TIMEOUT_MS);

@@ -19,8 +19,8 @@ export interface PersistContext {
 }
 
 /**
- * The Redis write before an ack. `typedAtMs` defaults to now. A timeout has its own text, since the write may still
- * succeed.
+ * Stores the interaction in Redis before the bot acknowledges it to Slack. `typedAtMs` defaults to now. After a timeout,
+ * the person gets a different error message, because the write may still succeed.
  */
 export async function persistInteraction(
   { engine, clock, logger }: PersistContext,

@@ -42,7 +42,7 @@ const CODE_FLAG = /\s[`*_]*\p{Dash}{1,2}code[\s=]+\S+/giu;
  */
 const VALID_MINUTES = 2;
 
-/** True for a command that is too old to run. A time in the future counts too, because the clock was set back then. */
+/** True for a command that is too old to run. If its time is in the future, the clock was set back and its age is unknown. */
 function isExpired({ typedAtMs = 0 }: Interaction, clock: Clock): boolean {
   return Math.abs(clock.nowMs() - typedAtMs) > VALID_MINUTES * 60_000;
 }
@@ -55,7 +55,7 @@ function expiredMessage({ text, typedAtMs }: Interaction): Message {
     title: [bold('Your command is too old to run')],
     lines: [
       say`KeyBuzz dropped ${code(text.replace(CODE_FLAG, ''))}${when}, because it is more than ${VALID_MINUTES} min old.`,
-      quoted('If you still need the command, check with `runs` that it never started, and type it again.'),
+      quoted('The command may have started before KeyBuzz went down. Look for it in `runs` before you type it again.'),
     ],
   };
 }

@@ -109,7 +109,7 @@ function planTurns(
     .map((host) => {
       const modules = listClusters(host, sources).map(({ name }) => name);
       const alike = listAlike(host, sources.inventory).length > 1 ? [`${host.role}/${host.subrole}`] : [];
-      // The hosts that are alike are mostly those of the host's module, so they only count if it has none.
+      // The same role and subrole count as a cluster here only outside of modules, so that no group is counted twice.
       const weight = Math.max(modules.length, alike.length);
       return { host, weight, place: { phase: findPhase(host, sources), clusters: [...modules, ...alike] } };
     })

@@ -190,7 +190,10 @@ const Turn = z.object({
   host: z.string(),
   /** It starts once all turns of lower phases are over. */
   phase: z.number().int(),
-  /** Hosts that share one never have their turn at the same time. Each is a module's name, or a `role/subrole`. */
+  /**
+   * The clusters to which the host belongs. Two hosts of one cluster never have their turn at the same time. Each entry
+   * is a module's name, such as `redis`, or a `role/subrole`.
+   */
   clusters: z.array(z.string()),
   /** ID of the step whose preview shows all that the host needs. */
   survey: z.string(),

@@ -56,7 +56,7 @@ describeWithConda(VAULT)('an update of hosts with the real Vault, which platform
     await rm(directory, { recursive: true });
   });
 
-  it('reboots the host of an agent, but the host of a server only when the command names it', async () => {
+  it('reboots a host with a Vault agent, but a host with a Vault server only if the command names that host', async () => {
     for (const host of [SERVER, CLIENT]) await shell(real.fleet, host, 'touch /run/reboot-required');
     await shell(real.fleet, CLIENT, "pgrep -f '^[^ ]*vault agent'");
 

@@ -231,7 +231,7 @@ describe('resume, cancel and abandon', () => {
     expect(run.state.approval).toMatchObject({ decision: 'pending', given: [] });
   });
 
-  it('refuses a run without approval that has waited for a worker for longer than an approval is valid', () => {
+  it('refuses a run that needs no approval once it has waited for a worker for longer than an approval is valid', () => {
     const run = new RunSimulator(requested(deploy().state.plan, { approvals: 0 }));
     run.nowMs += 3600_000;
     run.preview();
@@ -239,7 +239,7 @@ describe('resume, cancel and abandon', () => {
     expect(run.state.ending).toMatchObject({ ending: 'refused', reason: expect.stringContaining('too old to run') });
   });
 
-  it('counts the age of a run without approval from its last resume', () => {
+  it('counts the age of a run that needs no approval from its last resume', () => {
     const run = new RunSimulator(requested(deploy().state.plan, { approvals: 0 }));
     run.append({ type: 'run.paused', reason: 'redis-01 is unreachable.', fix: '' });
     run.nowMs += 24 * 3600_000;

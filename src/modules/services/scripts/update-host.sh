@@ -3,7 +3,11 @@
 #
 # Purpose: update this host's packages and restart what runs old code, or restart its node. The plan shows all actions at once.
 # Inputs: ACTION (download, install, restart or finish), PACKAGES (security, all or none), APPROVED (empty for the first plan),
-#         RESTARTS (outdated; none; unless-vault: none if Vault runs, else outdated; or node: the services on NODE_PORTS).
+#         RESTARTS, which says what to restart:
+#           outdated: everything that runs old code
+#           unless-vault: like outdated, but nothing if a Vault server runs
+#           none: nothing
+#           node: the services on NODE_PORTS
 # Changes: packages and services; notes in /var/lib/keybuzz. The first plan refreshes apt's package lists.
 
 plan() {
