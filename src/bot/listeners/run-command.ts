@@ -52,10 +52,12 @@ function expiredMessage({ text, typedAtMs }: Interaction): Message {
   const when = typedAtMs === undefined ? '' : say` from ${time(new Date(typedAtMs).toISOString())}`;
   return {
     mark: 'stopped',
-    title: [bold('Your command is too old to run')],
+    title: [bold('Your command is too old to run now')],
     lines: [
-      say`KeyBuzz dropped ${code(text.replace(CODE_FLAG, ''))}${when}, because it is more than ${VALID_MINUTES} min old.`,
-      quoted('The command may have started before KeyBuzz went down. Look for it in `runs` before you type it again.'),
+      say`KeyBuzz has given up on ${code(text.replace(CODE_FLAG, ''))}${when}, because it is more than ${VALID_MINUTES} min old.`,
+      quoted(
+        'The command may have run before an outage of KeyBuzz or Slack. Look for it in `audit` before you type it again.',
+      ),
     ],
   };
 }

@@ -18,7 +18,9 @@ import { decideRolling, listNeededLocks } from './rolling.ts';
 import { listTurns } from './turns.ts';
 import {
   end,
+  hasChangedSince,
   hasTouched,
+  holdsOrAwaitsLocks,
   pauseRun,
   isBad,
   isOnlyReported,
@@ -129,6 +131,23 @@ function decideOpeningChecks(state: RunState): NextAction | undefined {
 }
 
 /**
+ * Pauses a half-done run again if it has changed nothing since a person resumed or approved it, and that was longer ago
+ * than an approval is valid. The run has then waited for a worker or a lock. Returns undefined if the run may go on.
+ */
+function decideOldResume(state: RunState, nowMs: number): NextAction | undefined {
+  const { approval, resumedAt = '' } = state;
+  const askedAt = [resumedAt, ...(approval?.given ?? []).map(({ at }) => at)].sort().at(-1) ?? '';
+  const mayGoOn = state.status !== 'paused' && (approval === undefined || approval.decision === 'approved');
+  if (askedAt === '' || !mayGoOn || state.cancel !== undefined || isWorking(state)) return undefined;
+  if (nowMs < Date.parse(askedAt) + state.gate.expiresAfterSeconds * 1000) return undefined;
+  if (!hasTouched(state) || hasChangedSince(state, askedAt)) return undefined;
+  // A rolling run holds no locks while it is paused.
+  if (isRolling(state.plan) && holdsOrAwaitsLocks(state)) return { do: 'release-locks' };
+  const reason = 'The run waited too long for a worker or a lock after it was resumed or approved.';
+  return pauseRun(state, reason, `To continue it, type \`resume ${state.runId}\`.`, currentStage(state));
+}
+
+/**
  * Decides a run's next action from its state and the time alone. The caller performs it, appends what happened and asks
  * again. If two workers do the same thing at once, the log and the hosts accept it only once.
  */
@@ -137,6 +156,8 @@ export function decide(state: RunState, nowMs: number): NextAction {
   if (state.abandon !== undefined && (state.status === 'paused' || !isWorking(state))) {
     return end(state, 'abandoned', `Abandoned by ${state.abandon.person.name}.`);
   }
+  const expired = decideOldResume(state, nowMs);
+  if (expired !== undefined) return expired;
   if (isRolling(state.plan)) return decideRolling(state, nowMs);
   if (state.cancel !== undefined && !isWorking(state)) return decideCancel(state, state.cancel.person);
   if (state.status === 'paused') return WAIT;

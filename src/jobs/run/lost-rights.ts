@@ -1,18 +1,11 @@
 import { isChange } from '../../modules/contract/plan.ts';
-import { end, hasTouched, type NextAction } from './next-action.ts';
+import { end, hasChangedSince, hasTouched, type NextAction } from './next-action.ts';
 import type { RunState } from './state.ts';
 
 /** Why the policy no longer allows a run's request, or one of its approvals; without a full stop. Undefined: it does. */
 export interface LostRights {
   request: string | undefined;
   approval: string | undefined;
-}
-
-/** True once a change has started after this time (ISO 8601). */
-function hasChangedSince({ plan, steps }: RunState, at: string): boolean {
-  return plan.steps.some(
-    (step, index) => isChange(step) && steps[index]?.hosts.some(({ startedAt = '' }) => startedAt >= at),
-  );
 }
 
 /**

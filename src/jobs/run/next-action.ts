@@ -48,6 +48,13 @@ export function hasTouched(state: Pick<RunState, 'plan' | 'steps'>, stage?: Stag
   });
 }
 
+/** True once a change has started after this time (ISO 8601). */
+export function hasChangedSince({ plan, steps }: RunState, at: string): boolean {
+  return plan.steps.some(
+    (step, index) => isChange(step) && steps[index]?.hosts.some(({ startedAt = '' }) => startedAt >= at),
+  );
+}
+
 /** Pauses the run for people to look at. Releases the locks first if nothing was changed (in this stage, if given). */
 export function pauseRun(state: RunState, reason: string, fix: string, stage?: Stage): NextAction {
   if (holdsOrAwaitsLocks(state) && !hasTouched(state, stage)) return { do: 'release-locks' };

@@ -9,7 +9,7 @@ import { MODULES } from '../../../src/modules/index.ts';
 import { proxysql, redis } from '../../../src/modules/services.ts';
 import { inventory } from '../../commands/fakes.ts';
 import { RunSimulator } from '../../helpers/run-simulator.ts';
-import { requested } from '../../helpers/runs.ts';
+import { OLGA, requested } from '../../helpers/runs.ts';
 
 const SOURCES = { inventory, modules: MODULES };
 const PRIMARIES = ['redis-01', 'db-slave-01'];
@@ -57,6 +57,19 @@ function play(run: RunSimulator, failing = ''): string[][] {
 }
 
 describe('a rolling run', () => {
+  it('is paused again if no worker has acted on a resume for three days, and goes on after a new resume', () => {
+    const run = startUpdate('redis');
+    play(run, '2-install');
+    const resume = (interaction: string) => run.append({ type: 'resume.requested', person: OLGA, interaction });
+    run.nowMs += 1000;
+    resume('forgotten');
+    run.nowMs += 3 * 24 * 3600_000;
+    expect([play(run), run.state.pause?.reason]).toEqual([[], expect.stringContaining('waited too long')]);
+    resume('fresh');
+    play(run);
+    expect(run.state.status).toBe('ended');
+  });
+
   it('can be planned for a platform that has only Redis', () => {
     const hosts = redis.hosts(inventory);
     const { plan } = planUpdate({ target: 'all' }, { ...SOURCES, inventory: { ...inventory, hosts } });
