@@ -67,7 +67,9 @@ function decideReconcile(work: Extract<BalancerWork, { do: 'reconcile' }>): Deci
     const resolved = resolveOrThrow(work.balancer, project);
     const [action] = reconcile(work.balancer, current, { resolved, prune: work.prune }).actions;
     if (action?.do !== 'remove-target' || current === undefined) return action && { action };
-    const ports = portsServedOnlyBy(current, action.target.key);
+    // We don't read the health of a label selector's servers, so they may serve any port.
+    const listPorts = action.target.kind === 'label_selector' ? portsWithoutPeer : portsServedOnlyBy;
+    const ports = listPorts(current, action.target.key);
     if (ports.length === 0) return { action };
     return { action, wait: `${action.target.name} is the only healthy target for port ${ports.join(', ')}` };
   };

@@ -42,7 +42,10 @@ function describeUpdate(from: BalancerService, to: BalancerService): string {
 /** Tells people why a port keeps settings that are not KeyBuzz's. */
 export function describeWithheld({ from, service }: ServiceUpdate): string {
   const difference = describeUpdate(from, service);
-  return `port ${from.listenPort} may be in use, so KeyBuzz leaves it as it is and does not make this change: ${difference}`;
+  return (
+    `port ${from.listenPort} may be in use, so KeyBuzz leaves it as it is and does not make this change: ${difference} ` +
+    '(to make the change, delete the port at Hetzner and type deploy lb)'
+  );
 }
 
 const prefixed = (health: BalancerService['health']) =>

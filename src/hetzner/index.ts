@@ -81,13 +81,13 @@ function previewDrain(work: Extract<ProjectWork, { do: 'drain' | 'leave' }>, pro
   const { targets } = resolveOrThrow(balancer, project);
   const serverId = targets.find(({ host }) => host === target)?.serverId ?? 0;
   const found = current?.targets.find((one) => one.serverId === serverId);
-  // A host rejoins as a private target, so a public target couldn't be put back as it was.
-  const mayLeave = found?.isPrivate === true && listHealthyPorts(found).length > 0;
-  if (work.do === 'leave' && !mayLeave) return NOTHING;
+  if (work.do === 'leave' && (found === undefined || listHealthyPorts(found).length === 0)) return NOTHING;
   const why = whyNotDrain(work.do, current, serverId);
   const fix = 'Fix the other targets first. `status lb` shows them.';
   const obstacles = why === '' ? [] : [{ reason: `Can't remove ${target} from ${balancer.name}: ${why}`, fix }];
-  return { changes: found === undefined ? [] : [describeTargetChange(work)], notes: [], obstacles };
+  // A host rejoins as a private target, so a public target couldn't be put back as it was.
+  const stays = found === undefined || (work.do === 'leave' && !found.isPrivate);
+  return { changes: stays ? [] : [describeTargetChange(work)], notes: [], obstacles };
 }
 
 async function preview(api: ApiSession, work: ProjectWork): Promise<CloudPreview> {

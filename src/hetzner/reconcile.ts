@@ -23,7 +23,7 @@ export interface Difference {
   actions: Action[];
   /** Services and targets that are not ours and stay. */
   extras: { services: BalancerService[]; targets: CurrentTarget[] };
-  /** The updates that are not made, because they could break a port that works. */
+  /** The updates that are not made, because they could break a port that is in use. */
   withheld: ServiceUpdate[];
 }
 
@@ -67,9 +67,10 @@ function targetActions(resolved: Resolved, current: readonly CurrentTarget[], re
 /**
  * The actions that lead from the current to the desired state, in an order that Hetzner accepts: create, attach to the
  * network (detaching removes all private targets), services, targets one by one, and last disable the public interface.
- * Services and targets that are not ours are removed only with `prune`. A port that works keeps its destination, its
- * protocol and its health check, because KeyBuzz's settings might not work there. If some of the actions are already
- * done, `reconcile` returns exactly the remaining actions.
+ * Services and targets that are not ours are removed only with `prune`. An existing port keeps its destination, its
+ * protocol and its health check, because KeyBuzz's settings might not work there. That also holds while the port is
+ * unhealthy, since its backends may only be down for a moment. Only `prune` replaces an unhealthy port. If some of the
+ * actions are already done, `reconcile` returns exactly the remaining actions.
  */
 export function reconcile(
   desired: DesiredBalancer,
@@ -95,7 +96,8 @@ export function reconcile(
   const isOurs = ({ serverId }: CurrentTarget) => resolved.targets.some((one) => one.serverId === serverId);
   const extraTargets = targets.filter((target) => !isOurs(target));
   const updates = listUpdates(desired, now.services);
-  const withheld = updates.filter((update) => mayWork(now.targets, update.from) && !changesOnlyTiming(update));
+  const mayReplace = ({ from }: ServiceUpdate) => prune && !mayWork(now.targets, from);
+  const withheld = updates.filter((update) => !changesOnlyTiming(update) && !mayReplace(update));
   actions.push(...updates.filter((update) => !withheld.includes(update)));
   actions.push(...serviceActions(desired, now.services, prune ? extraServices : []));
   actions.push(...targetActions(resolved, targets, prune ? extraTargets : []));

@@ -177,10 +177,11 @@ describe('deploy lb', () => {
       expect(await project.check('lb-mariadb')).toMatch(/^pass/);
     });
 
-    it('corrects the port once it is unhealthy on all targets', async () => {
+    it('corrects the port while its backends are down only with --prune', async () => {
       for (const host of ['proxysql-01', 'proxysql-02']) project.sandbox.silence(host, [6033]);
       await until(async () => (await project.check('healthy')).includes('proxysql-02'), 'it is noticed');
-      expect(await project.run(buildReconcileWork('lb-mariadb'))).toEqual(['service 3306']);
+      expect(await project.run(buildReconcileWork('lb-mariadb'))).toEqual([]);
+      expect(await project.run(buildReconcileWork('lb-mariadb', true))).toEqual(['service 3306']);
     });
   });
 
@@ -229,6 +230,27 @@ describe('deploy lb', () => {
       'remove_target',
       'add_target',
     ]);
+  });
+
+  it('does not prune a label selector while none of its own targets is healthy', async () => {
+    await project.deploy();
+    balancer('lb-mariadb').targets.push({
+      type: 'label_selector',
+      selector: 'role=proxy',
+      isPrivate: true,
+      sinceMs: 0,
+    });
+    for (const host of ['proxysql-01', 'proxysql-02']) project.sandbox.silence(host, [3306]);
+    await until(
+      async () => (await project.check('healthy')).includes('proxysql-02 behind lb-mariadb: port 3306 unhealthy'),
+      'it is noticed',
+    );
+    const preconditions = { isApproved: () => Promise.resolve(true), timeoutMs: 100 };
+    const work = buildReconcileWork('lb-mariadb', true);
+    await expect(project.hetzner.apply(work, preconditions, new AbortController().signal)).rejects.toThrow(
+      'role=proxy',
+    );
+    expect(balancer('lb-mariadb').targets).toHaveLength(3);
   });
 
   it('corrects changed DNS records, and ignores a zone that is hosted elsewhere', async () => {
@@ -308,6 +330,17 @@ describe('draining a target', () => {
       "Can't remove haproxy-01 from lb-haproxy: there is no other healthy target for port 5672",
     );
     expect(balancer('lb-haproxy').targets).toHaveLength(2);
+  });
+
+  it('keeps a public target in during a reboot, but refuses the reboot of the last healthy target', async () => {
+    await project.deploy();
+    await allHealthy();
+    for (const target of balancer('lb-haproxy').targets) target.isPrivate = false;
+    const preview = () => project.hetzner.preview({ ...drain, do: 'leave' }, new AbortController().signal);
+    expect(await preview()).toMatchObject({ changes: [], obstacles: [] });
+    project.sandbox.silence('haproxy-02', [5672]);
+    await until(async () => (await project.check('healthy')).includes('haproxy-02'), 'it is noticed');
+    expect((await preview()).obstacles).toHaveLength(1);
   });
 
   it.each(['slow', 'lost'] as const)('reports the port that stays unhealthy, also after a %s answer', async (kind) => {

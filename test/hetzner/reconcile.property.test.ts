@@ -138,7 +138,11 @@ describe('reconcile', () => {
           isPublic: desired.isPublic,
           networks: [{ id: NETWORK, ip: desired.address }],
         });
-        for (const one of desired.services) expect(after?.services).toContainEqual(one);
+        const withheld = reconcile(desired, after, at).withheld.map(({ service: { listenPort } }) => listenPort);
+        if (prune) expect(withheld).toEqual([]);
+        for (const one of desired.services.filter(({ listenPort }) => !withheld.includes(listenPort))) {
+          expect(after?.services).toContainEqual(one);
+        }
       }),
       { numRuns: 500 },
     );

@@ -17,6 +17,8 @@ type Protocol = 'postgresql' | 'redis' | 'amqp' | 'mysql' | 'http' | 'tls';
 interface Service {
   port: number;
   protocol: Protocol;
+  /** The port on which adopted targets may serve instead. */
+  adoptedPort?: number;
   /** HTTP path for the health check; by default it only opens a connection. */
   path?: string;
 }
@@ -52,7 +54,7 @@ const MARIADB: Purpose = {
   summaryCheck: 'lb-mariadb',
   algorithm: 'least_connections',
   isPublic: false,
-  services: [{ port: 3306, protocol: 'mysql' }],
+  services: [{ port: 3306, protocol: 'mysql', adoptedPort: 6033 }],
   targets: { role: 'db_proxy' },
 };
 
@@ -66,6 +68,11 @@ const PUBLIC: Purpose = {
   ],
   targets: { role: 'k3s', subrole: 'worker' },
 };
+
+/** The ports on which a target may serve this service. */
+export function listTargetPorts({ port, adoptedPort }: Service): number[] {
+  return adoptedPort === undefined ? [port] : [port, adoptedPort];
+}
 
 /** The platform's load balancers, each with its purpose. */
 export function listBalancers({ loadBalancers }: Platform): (LoadBalancer & Purpose)[] {

@@ -3,16 +3,19 @@ import { defineModule } from '../shared/define-module.ts';
 import { listDnsRecords } from '../shared/dns-records.ts';
 import { findProbeHost } from '../shared/roles.ts';
 import { checksStep } from '../shared/steps.ts';
-import { listDesiredBalancers, describeCloud, hostsInDns, listBalancers } from './balancers.ts';
+import { listDesiredBalancers, describeCloud, hostsInDns, listBalancers, listTargetPorts } from './balancers.ts';
 import { CHECKS } from './checks.ts';
 import { deploySteps, failoverSteps, lifeCycleSteps } from './operations.ts';
 import { readBalancers } from './state.ts';
 
 const describeRequests = (site: Inventory) => ({
   ENDPOINTS: listBalancers(site.platform).flatMap(({ name, address, services, isPublic, targets }) =>
-    [{ name, privateIp: address }, ...(isPublic ? [] : select(site, targets))].flatMap((one) =>
-      services.map(({ port, protocol }) => `${one.name} ${one.privateIp} ${port} ${protocol}`),
-    ),
+    services.flatMap((service) => [
+      `${name} ${address} ${service.port} ${service.protocol}`,
+      ...(isPublic ? [] : select(site, targets)).flatMap((host) =>
+        listTargetPorts(service).map((port) => `${host.name} ${host.privateIp} ${port} ${service.protocol}`),
+      ),
+    ]),
   ),
   DNS_NAMES: listDnsRecords(hostsInDns(site), site.platform).map(({ name, zone }) => `${name}.${zone}`),
 });

@@ -5,7 +5,7 @@ import { listDnsRecords } from '../shared/dns-records.ts';
 import { readReport, text } from '../shared/facts.ts';
 import type { Finding } from '../shared/findings.ts';
 import { findProbeHost } from '../shared/roles.ts';
-import { hostsInDns, listBalancers } from './balancers.ts';
+import { hostsInDns, listBalancers, listTargetPorts } from './balancers.ts';
 
 /** What Hetzner's API and the orchestrator report. */
 export interface Balancers {
@@ -30,12 +30,14 @@ export function readBalancers(inventory: Inventory, answers: readonly HostAnswer
     hetzner: answers.findLast(({ host }) => host === HETZNER) ?? { checks: [], reason: '' },
     problem: readReport({ facts: {} }, orchestrator, answers).problem,
     ports: listBalancers(inventory.platform).flatMap(({ name, services, isPublic, targets }) =>
-      services.map(({ port }) => ({
+      services.map((service) => ({
         name,
-        port,
-        outcome: readFact('request', `${name}.${port}`),
+        port: service.port,
+        outcome: readFact('request', `${name}.${service.port}`),
         isPublic,
-        isServed: select(inventory, targets).some((host) => readFact('request', `${host.name}.${port}`) === 'answers'),
+        isServed: select(inventory, targets).some((host) =>
+          listTargetPorts(service).some((port) => readFact('request', `${host.name}.${port}`) === 'answers'),
+        ),
       })),
     ),
     records: listDnsRecords(hostsInDns(inventory), inventory.platform).map((record) => ({

@@ -52,6 +52,7 @@ describe('the checks of lb', () => {
 
   it.each([
     ['down', { 'request.lb-mariadb.3306': 'silent', 'request.proxysql-01.3306': 'answers' }],
+    ['down', { 'request.lb-mariadb.3306': 'silent', 'request.proxysql-01.6033': 'answers' }],
     ['degraded', { 'request.lb-mariadb.3306': 'silent', 'request.proxysql-01.3306': 'refused' }],
     ['degraded', { 'request.lb-keybuzz-1.80': 'silent', 'request.lb-keybuzz-1.443': 'silent' }],
     ['down', { 'request.lb-keybuzz-1.443': 'refused', 'request.lb-keybuzz-2.443': 'refused' }],
