@@ -78,9 +78,6 @@ def find_software(source, version):
 class Scratch:
     """`purpose` is backup, test, restore, upload or kept. Its programs see the directory `work` as /copy."""
 
-    # How systemd stops the copy. The first process of a PID namespace ignores each signal for which it has no handler.
-    stopping = ("KillSignal=SIGKILL",)
-
     def __init__(self, source, purpose):
         self.source, self.purpose = source, purpose
         self.directory = COPIES / f"{source.name}.{purpose}"
@@ -109,7 +106,9 @@ class Scratch:
         run("chown", "-Rh", f"{USER}:", *self.work.iterdir())
 
     def launch(self, properties, command):
-        run(*build_command(self.unit, (*properties, *self.stopping, f"StandardOutput=truncate:{self.log}"), command))
+        # The first process of a PID namespace ignores every other signal for which it has no handler.
+        properties = (*properties, "KillSignal=SIGKILL", f"StandardOutput=truncate:{self.log}")
+        run(*build_command(self.unit, properties, command))
 
     def start(self, *command):
         """Starts a program of the source's software, or one of this host if the copy was created without software."""
@@ -131,6 +130,7 @@ class Scratch:
         return run("systemctl", "show", "--value", "-p", "MainPID", self.unit).strip()
 
     def stop(self):
+        """Kills the programs of the copy."""
         if is_running(self.unit):
             run("systemctl", "stop", self.unit)
 

@@ -16,6 +16,8 @@ from sandbox import confine, run_confined
 from scratch import Scratch, find_software, read_output
 from store import DAY, BackupError, format_flag, is_running, locked, quote, require_room, run, wait_for
 
+SHUTDOWN_SECONDS = 1800
+
 SETTINGS = {
     "config_file": "/dev/null",
     "hba_file": "/copy/wal/pg_hba.conf",
@@ -49,9 +51,6 @@ class DamagedBackupError(BackupError):
 
 
 class Copy(Scratch):
-    # PostgreSQL takes SIGINT for a fast shutdown, which still writes a checkpoint.
-    stopping = ("KillSignal=SIGINT", "KillMode=mixed", "TimeoutStopSec=30min")
-
     def __init__(self, backup, purpose):
         super().__init__(backup.series.source, purpose)
         self.backup, self.server, self.archive = backup, backup.series.server, backup.series.read_archive()
@@ -114,6 +113,16 @@ class Copy(Scratch):
         with suppress(FileNotFoundError):
             aside.rename(own)
         return self.is_open()
+
+    def shut_down(self):
+        """Stops PostgreSQL with a fast shutdown (SIGINT), which still writes a checkpoint.
+
+        `systemctl stop` can't do that. With PrivatePIDs, systemd 257 sometimes takes the main process for "not our
+        child", and then kills it without waiting.
+        """
+        run("systemctl", "kill", "--kill-whom=main", "--signal=INT", self.unit)
+        wait_for(SHUTDOWN_SECONDS, lambda: not is_running(self.unit))
+        self.stop()
 
     def is_open(self):
         """The last line of that file is the server's state."""

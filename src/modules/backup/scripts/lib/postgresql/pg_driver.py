@@ -184,7 +184,7 @@ def serve_copy(source, moment):
         session.rows(f"alter role {ROLE} password %s", encrypt_password(password, ROLE, session.link, "scram-sha-256"))
         session.rows(f"comment on role {ROLE} is %s", f"restore {uuid.uuid4()}")
         write_json(copy.work / "verifiers.json", dict(session.rows("select rolname, rolpassword from pg_authid")))
-    copy.stop()
+    copy.shut_down()
     if (copy.data / "postmaster.pid").exists():
         raise copy.explain_stop()
     # Patroni would take the copy's options from it.
