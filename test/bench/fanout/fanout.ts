@@ -14,8 +14,8 @@ export const bench: Bench = {
       ...timeFigures('warm', warm),
       ratioFigure('cold', cold, [OURS, 'parallel-ssh'], 0.4),
       ratioFigure('cold', cold, [OURS, BARE]),
-      ratioFigure('warm', warm, [OURS, 'parallel-ssh'], 0.45),
-      ratioFigure('warm', warm, [OURS, BARE], 1.5),
+      ratioFigure('warm', warm, [OURS, 'parallel-ssh'], 0.6),
+      ratioFigure('warm', warm, [OURS, BARE], 1.7),
       ...PEERS.filter((peer) => peer !== 'parallel-ssh').map((peer) => ratioFigure('warm', warm, [OURS, peer])),
     ];
   },

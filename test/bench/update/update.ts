@@ -3,8 +3,9 @@ import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
+import type { LiveDeployment } from '../../fleet/deployment.ts';
 import { until } from '../../fleet/host/process.ts';
-import { deployModule, type LiveDeployment } from '../../fleet/operator.ts';
+import { deployModule } from '../../fleet/operator.ts';
 import { roll } from '../../fleet/update/results.ts';
 import { describeApplication } from '../../fleet/witness/application.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
@@ -23,7 +24,7 @@ import {
   requireUpdated,
 } from './hosts.ts';
 
-/** An update may take this share of the playbook's time. */
+/** With slow boots, an update may take this share of the playbook's time. Instant boots only measure the processors. */
 const SHARE_MAX = 0.5;
 /** An assumption about Hetzner's servers. The test hosts are containers, which have neither firmware nor a kernel to start. */
 const BOOT_SECONDS = 30;
@@ -73,7 +74,7 @@ export const bench: Bench = {
         if (!outcome.startsWith('ok')) throw new Error(`deploy ${name}: ${outcome}`);
       }
       const { password } = await describeApplication(real, 'proxysql');
-      const compare = async (boot: string): Promise<Figure[]> => {
+      const compare = async (boot: string, target?: number): Promise<Figure[]> => {
         const ours = await measure(real, () => roll(real, 'update all'));
         progress(`${boot}, keybuzz: ${shown(ours.seconds)} s`);
         const theirs = await measure(real, () => runPlaybook(directory, password));
@@ -84,7 +85,7 @@ export const bench: Bench = {
           {
             what: `${boot}: keybuzz / ansible-playbook`,
             unit: 'x',
-            target: SHARE_MAX,
+            ...(target !== undefined && { target }),
             ...computeSpread([ours.seconds / theirs.seconds]),
           },
           { what: `${boot}: CPU time with keybuzz`, unit: 's', ...computeSpread([ours.cpuSeconds]) },
@@ -93,7 +94,7 @@ export const bench: Bench = {
       };
       const quick = await compare('instant boot');
       await delayBoots(real, BOOT_SECONDS);
-      return [...quick, ...(await compare(`boot of ${BOOT_SECONDS} s`))];
+      return [...quick, ...(await compare(`boot of ${BOOT_SECONDS} s`, SHARE_MAX))];
     } finally {
       await real.close();
     }
