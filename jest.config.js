@@ -19,6 +19,8 @@ export default {
   globalSetup: '<rootDir>/test/jest/build.js',
   runtime: '<rootDir>/test/jest/runtime.cjs',
   transform: {},
+  // A missing snapshot fails its test. Only `-u` writes snapshots.
+  ci: true,
   testEnvironment: `<rootDir>/test/jest/${suite === 'fleet' ? 'fleet-environment' : 'environment'}.js`,
   testTimeout: suite === 'fleet' ? 1_200_000 : 120_000,
   // Most test files mostly wait, but those of these suites start many processes.

@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it } from '@jest/globals';
 import { createExecute, listGrantedVerbs } from '../../src/commands/index.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
@@ -41,13 +40,13 @@ async function open(login = 'andre') {
 }
 
 describe('the list of tools', () => {
-  it('is the reviewed one in tools.txt', async () => {
+  it('is the reviewed one in the snapshot', async () => {
     const { tools } = await (await open()).client.listTools();
     const lines = tools.map(({ name, annotations, inputSchema: { properties = {}, required = [] } }) => {
       const fields = Object.keys(properties).map((field) => (required.includes(field) ? field : `${field}?`));
       return `${name}(${fields.join(', ')})${annotations?.readOnlyHint ? ' read-only' : ''}\n`;
     });
-    expect(lines.join('')).toBe(readFileSync(new URL('tools.txt', import.meta.url), 'utf8'));
+    expect(lines.join('')).toMatchSnapshot();
     expect(JSON.stringify(tools)).not.toMatch(/break-glass|--override|--test/);
   });
 

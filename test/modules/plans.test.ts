@@ -1,5 +1,3 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from '@jest/globals';
 import { sha256 } from '../../src/core/hash.ts';
@@ -9,9 +7,6 @@ import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 import { ALL_PLANS } from './all-plans.ts';
-
-/** `KEYBUZZ_WRITE_PLANS=1 npm test -- test/modules/plans` rewrites it; review the diff. */
-const FILE = join(import.meta.dirname, 'plans.txt');
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 
@@ -69,7 +64,7 @@ function listProbes(module: Module): string[] {
   return [`checks of ${module.name}`, ...indent(lines)];
 }
 
-it('plans what the listing shows', () => {
+it('plans what the snapshot lists', () => {
   const { deployed, adopted } = ALL_PLANS;
   const different = adopted.filter((plan) => !deployed.some((other) => isDeepStrictEqual(plan, other)));
   const blocks = [
@@ -81,6 +76,5 @@ it('plans what the listing shows', () => {
     ...different.map(listPlan),
   ];
   const listing = blocks.map((lines) => `${lines.join('\n')}\n`).join('\n');
-  if (process.env.KEYBUZZ_WRITE_PLANS !== undefined) writeFileSync(FILE, listing);
-  expect(listing.split('\n')).toEqual(readFileSync(FILE, 'utf8').split('\n'));
+  expect(listing).toMatchSnapshot();
 });

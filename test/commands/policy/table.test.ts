@@ -1,5 +1,3 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { explain } from '../../../src/commands/verbs/access.ts';
 import { buildGrammar } from '../../../src/commands/verbs/index.ts';
@@ -18,9 +16,6 @@ import {
   type Circumstances,
   type Visitor,
 } from './world.ts';
-
-/** `KEYBUZZ_WRITE_TABLE=1 npm test -- test/commands/policy/table.test.ts` rewrites it; review the diff. */
-const FILE = join(import.meta.dirname, 'table.tsv');
 
 const CALM = [
   'help',
@@ -170,7 +165,7 @@ async function computeCell(visitor: Visitor, { circumstances, command }: Row): P
 }
 
 describe('the policy that ships', () => {
-  it('allows and refuses what the committed table says', async () => {
+  it('allows and refuses what the table in the snapshot says', async () => {
     const lines = await Promise.all(
       ROWS.map(async (row) => {
         const cells = await Promise.all(VISITORS.map((visitor) => computeCell(visitor, row)));
@@ -179,9 +174,8 @@ describe('the policy that ships', () => {
     );
     const head = ['state', 'command', ...VISITORS.map(({ name }) => name)].join('\t');
     const table = `${[head, ...lines].join('\n')}\n`;
-    if (process.env.KEYBUZZ_WRITE_TABLE !== undefined) writeFileSync(FILE, table);
     expect(lines.length).toBeGreaterThan(100);
-    expect(table.split('\n')).toEqual(readFileSync(FILE, 'utf8').split('\n'));
+    expect(table).toMatchSnapshot();
   });
 
   it('gives the same refusals in `access` as for the command itself', async () => {
