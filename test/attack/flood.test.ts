@@ -6,7 +6,8 @@ import { heldBytes } from '../helpers/memory.ts';
 import { assemble } from '../ssh/assemble.ts';
 import { describeWithSshd, startSshd, type Sshd } from '../ssh/sshd.ts';
 import { onceStarted, startTestServer } from '../ssh/test-server.ts';
-import { isLong, TIMEOUT_MS } from './inputs.ts';
+import { isLong } from '../long/options.ts';
+import { TIMEOUT_MS } from './inputs.ts';
 
 const MB = 1_000_000;
 /** What one host prints: 1 GB in the long tests. */

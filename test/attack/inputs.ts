@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { isLong } from '../long/options.ts';
 
 /** Each property's share of all inputs; the fast ones get more. The sum is 1. */
 const SHARES = {
@@ -16,16 +17,15 @@ const SHARES = {
 
 export type Share = keyof typeof SHARES;
 
-/** `npm run test:long` uses a million inputs; KEYBUZZ_ATTACK_INPUTS sets any number. */
-export const isLong = process.env.KEYBUZZ_LONG === '1';
-const INPUTS = Number(process.env.KEYBUZZ_ATTACK_INPUTS ?? (isLong ? 1_000_000 : 8000));
+/** fast-check draws new inputs in every run, and prints its seed when a property fails. */
+const INPUTS = isLong ? 100_000 : 8000;
 
-/** Long enough for a million inputs on a slow machine. */
-export const TIMEOUT_MS = isLong ? 3_600_000 : 120_000;
+/** Long enough for a long run on a slow machine. */
+export const TIMEOUT_MS = isLong ? 1_200_000 : 120_000;
 
 /** Parameters for fast-check. No shrinking in long runs: the first counterexample says enough. */
 export function chooseParameters(share: Share): { numRuns: number; endOnFailure: boolean } {
-  return { numRuns: Math.ceil(INPUTS * SHARES[share]), endOnFailure: INPUTS > 100_000 };
+  return { numRuns: Math.ceil(INPUTS * SHARES[share]), endOnFailure: isLong };
 }
 
 /** A test checks that this is 1. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { allScripts, parseFile, type Script } from '../modules/evaluation/scripts.ts';
+import { isLong } from '../long/options.ts';
 import { attack } from './hostile-host.ts';
-import { isLong } from './inputs.ts';
 
 const scripts = allScripts();
 

@@ -10,6 +10,7 @@ import { MODULES } from '../../src/modules/index.ts';
 import { ACTION_IDS } from '../../src/presenters/message/actions.ts';
 import { fakeEngine, hashScript } from '../commands/fakes.ts';
 import { inventory, RUN } from '../commands/policy/world.ts';
+import { isLong } from '../long/options.ts';
 import { openTestApp } from './bolt.ts';
 import { click } from './payloads.ts';
 
@@ -24,7 +25,6 @@ const HOSTS: Record<string, RegExp> = {
   k3s: /^k8s-/,
   backup: /^backup-/,
 };
-const IS_LONG = process.env.KEYBUZZ_LONG === '1';
 const NAMES = MODULES.map(({ name }) => name);
 const SOME_HOSTS = Object.values(HOSTS).flatMap(
   (own) => inventory.hosts.find(({ name }) => own.test(name))?.name ?? [],
@@ -116,7 +116,7 @@ async function findCases(adopted: string[]): Promise<{ text: string; module: str
         if (reply instanceof KeybuzzError || reply.kind !== 'started') continue;
         const changed = Object.keys(HOSTS).filter((module) => changes(reply.state.plan, module));
         // Plans for the whole fleet take long to make.
-        cases.push(...(IS_LONG ? changed : changed.slice(0, 2)).map((module) => ({ text, module })));
+        cases.push(...(isLong ? changed : changed.slice(0, 2)).map((module) => ({ text, module })));
       }
     }
   }
@@ -176,7 +176,7 @@ describe.each([
       WAYS[index % WAYS.length] ?? 'slack',
       index % 2 === 0 ? 'hosts' : 'modules',
     ]);
-    await fc.assert(property, { examples, numRuns: examples.length + (IS_LONG ? 600 : 20), endOnFailure: true });
+    await fc.assert(property, { examples, numRuns: examples.length + (isLong ? 600 : 20), endOnFailure: true });
   }, 1_200_000);
 
   it("can't read the logs of its hosts, nor approve a new key for one", async () => {

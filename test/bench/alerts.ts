@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { LiveDeployment } from '../fleet/deployment.ts';
 import { until } from '../fleet/host/process.ts';
-import type { LiveDeployment } from '../fleet/operator.ts';
 import { findMessages, readable } from '../helpers/slack/messages.ts';
 import type { Bench } from './bench.ts';
 import { attachVolumes, DISTURBANCES } from './failover/disturbances.ts';

@@ -1,6 +1,6 @@
 import { CREDENTIALS, onlySources, sh, STORE, succeed, VOLUME } from '../fleet/backup/backups.ts';
+import { openLiveDeployment, type LiveDeployment } from '../fleet/deployment.ts';
 import { until } from '../fleet/host/process.ts';
-import { openLiveDeployment, type LiveDeployment } from '../fleet/operator.ts';
 import {
   ask,
   CREDENTIALS as POSTGRESQL,
@@ -110,7 +110,8 @@ export const bench: Bench = {
   name: 'backup',
   hosts: [...HOSTS, STORE],
   async run({ rounds, progress }): Promise<Figure[]> {
-    const real = await openLiveDeployment([...HOSTS, STORE], {
+    const real = await openLiveDeployment({
+      hosts: [...HOSTS, STORE],
       credentials: { ...POSTGRESQL, ...CREDENTIALS },
       platform: onlySources('postgresql'),
     });

@@ -4,12 +4,10 @@ import type { FaultKind } from '../../sandbox/hetzner/index.ts';
 import { openHetzner } from '../../src/hetzner/index.ts';
 import type { ProjectWork } from '../../src/modules/contract/cloud.ts';
 import { DEPLOY, desiredCloud, startProject, until, type TestProject } from '../hetzner/project.ts';
+import { readSeeds } from '../long/options.ts';
 import { createRandom, type Random } from './random.ts';
 
-/** `KEYBUZZ_HETZNER_SEED=13` repeats one seed; `npm run test:long` plays 300. */
-const SEED = process.env.KEYBUZZ_HETZNER_SEED;
-const COUNT = Number(process.env.KEYBUZZ_HETZNER_SEEDS ?? '10');
-const SEEDS = SEED === undefined ? Array.from({ length: COUNT }, (_, index) => index + 1) : [Number(SEED)];
+const SEEDS = readSeeds(1, 10);
 
 /** Seeds to play in parallel: they mostly wait. */
 const SHARDS = 4;
@@ -112,7 +110,7 @@ describe('runs with random faults and killed workers', () => {
       const all = await Promise.all(Array.from({ length: SHARDS }, shard));
       expect(all.flat()).toEqual([]);
       expect(totals.faults).toBeGreaterThan(SEEDS.length * 5);
-      if (SEED === undefined) expect(totals.kills).toBeGreaterThan(SEEDS.length / 2);
+      if (SEEDS.length >= 10) expect(totals.kills).toBeGreaterThan(SEEDS.length / 2);
     },
     30_000 + SEEDS.length * 3_000,
   );

@@ -13,7 +13,7 @@ describe(`${seeds.length} runs on hosts in this process, each with the faults of
   let outcome: Outcome;
 
   beforeAll(async () => {
-    outcome = await playAll(SELECTION, openLoopbackHosts, 'npm run test:chaos -- test/chaos/seeds');
+    outcome = await playAll(SELECTION, openLoopbackHosts, 'chaos/seeds');
   }, TIMEOUT_MS);
 
   it.each(seeds.map((seed) => ({ seed, what: describeScenario(drawScenario(seed, scale)) })))('$what', ({ seed }) => {

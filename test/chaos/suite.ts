@@ -2,6 +2,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bundle } from '../helpers/bundle.ts';
+import { isLong, readSeeds } from '../long/options.ts';
 import { formatStatistics, formatRun } from './figures.ts';
 import type { ChaosHosts } from './hosts/hosts.ts';
 import { openShard, type Shard } from './shard.ts';
@@ -15,17 +16,10 @@ export interface Selection {
   scale: Scale;
 }
 
-/**
- * KEYBUZZ_CHAOS_SEED=n plays one seed; KEYBUZZ_CHAOS_SEEDS=n plays all from KEYBUZZ_CHAOS_FROM (default: 0) to n;
- * KEYBUZZ_CHAOS_SHARDS sets how many in parallel; KEYBUZZ_LONG=1 makes outages as long as in production.
- */
-export function readSelection(defaults: { last: number; shards: number }): Selection {
-  const { KEYBUZZ_CHAOS_SEED: one, KEYBUZZ_CHAOS_SEEDS, KEYBUZZ_CHAOS_FROM, KEYBUZZ_CHAOS_SHARDS } = process.env;
-  const from = Number(KEYBUZZ_CHAOS_FROM ?? '0');
-  const count = Number(KEYBUZZ_CHAOS_SEEDS ?? defaults.last) - from + 1;
-  const seeds = one === undefined ? Array.from({ length: count }, (_, index) => from + index) : [Number(one)];
-  const shards = Math.min(Number(KEYBUZZ_CHAOS_SHARDS ?? defaults.shards), seeds.length);
-  return { seeds, shards, scale: process.env.KEYBUZZ_LONG === undefined ? 'short' : 'long' };
+/** The seeds of this run; by default those from 0 to `last`. In a long run, outages are as long as in production. */
+export function readSelection({ last, shards }: { last: number; shards: number }): Selection {
+  const seeds = readSeeds(0, last);
+  return { seeds, shards: Math.min(shards, seeds.length), scale: isLong ? 'long' : 'short' };
 }
 
 /** Results of all seeds; `violations` by seed, with the command to repeat it. */
@@ -55,7 +49,7 @@ interface Stage {
 export async function playAll(
   { seeds, shards, scale }: Selection,
   openHosts: OpenHosts,
-  replay: string,
+  testFile: string,
 ): Promise<Outcome> {
   const outcome: Outcome = { played: [], violations: new Map() };
   const worker = await bundle(join(import.meta.dirname, 'worker.ts'));
@@ -82,7 +76,8 @@ export async function playAll(
   function saveFailure({ shard }: Stage, seed: number, what: object): string[] {
     const file = join(directory, `seed-${seed}.json`);
     writeFileSync(file, JSON.stringify({ ...what, logs: shard.deployment.logs() }, undefined, 2));
-    const again = `${scale === 'long' ? 'KEYBUZZ_LONG=1 ' : ''}KEYBUZZ_CHAOS_SEED=${seed} ${replay}`;
+    const again =
+      scale === 'long' ? `npm run test:long -- ${testFile} --seeds=${seed}` : 'the same command, whose seeds are fixed';
     process.stderr.write(`seed ${seed} failed; play it again: ${again}\n`);
     return [`everything about it: ${file}`, `play it again: ${again}`];
   }

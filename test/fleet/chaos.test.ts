@@ -16,7 +16,7 @@ describe(`${seeds.length} runs on real hosts, each with the faults of its seed`,
   beforeAll(async () => {
     hosts = await openRealHosts();
     const shared = () => Promise.resolve({ ...hosts, close: () => Promise.resolve() });
-    outcome = await playAll(SELECTION, shared, 'npm run test:fleet -- test/fleet/chaos.test.ts');
+    outcome = await playAll(SELECTION, shared, 'fleet/chaos');
   }, TIMEOUT_MS);
 
   afterAll(async () => {

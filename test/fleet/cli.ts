@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
-import { installForFleet } from '../helpers/conda.ts';
 import { killHost } from './host/host.ts';
-import { ensureContainerImage } from './host/image.ts';
+import { prepareMachine } from './host/needs.ts';
 import { chooseHosts, type Choice, type FleetHost } from './host/inventory.ts';
 import { sshArgv } from './host/keys.ts';
 import { bootHost, bringUp, fleetStatus, knownHosts, resetHost, takeDown } from './host/lifecycle.ts';
@@ -20,7 +19,7 @@ const usage = `npm run fleet -- VERB
   boot | kill | reset HOST                            switches on | kills hard | gives a fresh disk, same host key
   ssh HOST COMMAND...                                 a command as root, over SSH
   run COMMAND...                                      a command on this machine, inside the fleet's network
-Environment: KEYBUZZ_FLEET_NAME, KEYBUZZ_FLEET_CACHE, KEYBUZZ_FLEET_MIRROR, KEYBUZZ_FLEET_RELEASE, KEYBUZZ_INVENTORY.
+Environment: KEYBUZZ_FLEET_NAME, KEYBUZZ_FLEET_MIRROR, KEYBUZZ_FLEET_RELEASE, KEYBUZZ_INVENTORY.
 `;
 
 const settings = fleetSettings();
@@ -34,7 +33,7 @@ function print(text: string): void {
 }
 
 async function prepare(): Promise<number> {
-  await Promise.all([ensureContainerImage(settings), installForFleet(print)]);
+  await prepareMachine(print);
   return 0;
 }
 

@@ -1,21 +1,15 @@
 import { expect, it } from '@jest/globals';
 import type { Answer, CheckResult } from '../../src/modules/contract/checks.ts';
-import type { Module } from '../../src/modules/contract/module.ts';
-import { publishFaults, type Fixture } from './checks-page.ts';
 import type { Fleet } from './host/fleet.ts';
 import { until } from './host/process.ts';
-import { isLong } from './long.ts';
+import { isLong } from '../long/options.ts';
 
-// docs/checks.md says which fault makes which checks fail. The tests in test/fleet write it. To add a module or a variant:
+// docs/checks.md says which fault makes which checks fail, and these tests prove it. To add a module or a variant:
 //
-// 1. Write test/fleet/<module>/faults.ts with two lists. FAULTS: what to do to a host, and exactly which checks that
-//    changes. FIXTURES: checks that can't be made to fail on test hosts, each with the unit test that covers it.
-//    test/modules/checks-page.test.ts makes sure that each check of the module is in one of them.
-// 2. In the module's fleet test, inside the `describe` whose hosts are deployed and healthy by then:
-//      describeFaults({ module, faults: FAULTS, inCi: [TITLES], fixtures: FIXTURES, open: () => ({ fleet, ask, resolveHost }) });
-//    This creates a test for each fault, and one that compares the module's section of docs/checks.md with the results.
-//    CI injects only the faults in `inCi`, a long run all of them.
-// 3. `KEYBUZZ_WRITE_CHECKS=1 npm run test:fleet -- test/fleet/<module>/<module>.test.ts` writes the section. Commit it.
+// 1. Write a FaultTable in test/fleet/<module>/faults.ts, and add it to test/docs/checks-page.ts. Run `npm run docs`.
+// 2. In the module's fleet test, inside the `describe` whose hosts are deployed and healthy by then, call
+//      describeFaults(TABLE, { inCi: [TITLES], open: () => ({ fleet, ask, resolveHost }) });
+//    CI injects only the faults in `inCi`. A long run injects all of them.
 //
 // A fault must last until it is undone: the checks are repeated until the results are as expected twice in a row.
 
@@ -50,16 +44,31 @@ export interface Injectable {
   resolveHost?: (on: string) => Promise<string>;
 }
 
-export interface DescribedFaults {
-  module: Module;
+/** A check that can't be made to fail on test hosts, with the unit test that covers it. */
+export interface Fixture {
+  check: string;
+  /** Path from the root of the repository. */
+  test: string;
+  /** The reason, in a few words. */
+  because: string;
+}
+
+/** A section of docs/checks.md. Each check of the module must be in a fault or in a fixture. */
+export interface FaultTable {
+  module: string;
   /** Distinguishes the sections of a module with several, for example by store: `etcd3`. */
   variant?: string;
   /** A note for readers on how it was tested, for example with a fake. */
   note?: string;
+  /** The checks that don't pass on healthy test hosts, with their results. */
+  unusual: Readonly<Record<string, Answer>>;
   faults: readonly InjectedFault[];
+  fixtures: readonly Fixture[];
+}
+
+export interface DescribedFaults {
   /** Titles of the faults to inject in CI. Default: all. */
   inCi?: readonly string[];
-  fixtures: readonly Fixture[];
   open: () => Injectable;
   /** Limit for a fault to take effect, and for the recovery, ms. */
   timeoutMs?: number;
@@ -126,17 +135,14 @@ async function askUntil(
   return last;
 }
 
-/**
- * Creates a test for each fault, and one that compares (or writes) the section of docs/checks.md. See the top of this
- * file.
- */
-export function describeFaults(described: DescribedFaults): void {
-  const { module, faults, inCi, fixtures, open, note } = described;
+/** Creates a test for each fault of the table, and a test of the healthy hosts. See the top of this file. */
+export function describeFaults({ module, variant, unusual, faults }: FaultTable, described: DescribedFaults): void {
+  const { inCi, open } = described;
   const polling = {
     timeoutMs: described.timeoutMs ?? TIMEOUT_MS,
     askAgainMs: described.askAgainMs ?? ASK_AGAIN_MS,
   };
-  const section = [module.name, described.variant].filter((word) => word !== undefined).join(' with ');
+  const section = [module, variant].filter((word) => word !== undefined).join(' with ');
   const chosen = isLong || inCi === undefined ? faults : inCi.map((title) => faultCalled(title, faults));
   let healthy: Answers | undefined;
 
@@ -158,10 +164,8 @@ export function describeFaults(described: DescribedFaults): void {
     TEST_MS,
   );
 
-  it(`docs/checks.md describes the faults of ${section}`, async () => {
+  it(`passes the checks of ${section} without a fault, except for those that docs/checks.md names`, async () => {
     healthy ??= await readAnswers(open());
-    const seen = faults.map(({ title, turns }) => ({ title, turned: turns }));
-    const checks = module.checks.map(({ id }) => id);
-    publishFaults({ section, note, checks, healthy, seen, fixtures });
+    expect(Object.fromEntries(Object.entries(healthy).filter(([, answer]) => answer !== 'pass'))).toEqual(unusual);
   });
 }

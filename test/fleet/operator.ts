@@ -1,18 +1,11 @@
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { loadInventory } from '../../src/inventory/index.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import type { Change, EventBody } from '../../src/jobs/run/events.ts';
 import { isUnreplicated } from '../../src/jobs/run/preview.ts';
 import { measured } from '../../src/jobs/run/results.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
-import type { Module } from '../../src/modules/contract/module.ts';
-import { MODULES } from '../../src/modules/index.ts';
 import { describeOutages } from '../../src/presenters/run/restart-result.ts';
-import type { Started } from '../helpers/deployment.ts';
 import { hasStopped, isOver, describeOutcome } from '../helpers/slack/runs.ts';
-import { openRealDeployment, type RealDeployment, type RealOptions } from './deployment.ts';
-import { openOwnWorker, type OwnWorker } from './in-process.ts';
+import type { LiveDeployment } from './deployment.ts';
 import { describeApplication, WITNESSED } from './witness/application.ts';
 import { witnessed } from './witness/witness.ts';
 
@@ -26,57 +19,13 @@ export interface FailoverResult {
   checks: Record<string, string>;
 }
 
-/** A deployment whose operator may run failovers, with its first bot and worker. */
-export interface LiveDeployment extends RealDeployment {
-  bot: Started;
-  worker: Started;
-  /** The results of all the module's checks, from a separate worker that doesn't post to Slack. */
-  ask(module: Module): Promise<CheckResult[]>;
-}
-
-/** The worker is only started when needed. */
-function createChecker(real: RealDeployment): Pick<LiveDeployment, 'ask' | 'close'> {
-  let own: Promise<OwnWorker> | undefined;
-  const open = () => {
-    const inventory = loadInventory(real.buildEnvironment('worker').KEYBUZZ_INVENTORY ?? '');
-    return openOwnWorker({ ...real, inventory }, MODULES);
-  };
-  return {
-    async ask(module) {
-      own ??= open();
-      return (await own).status(module);
-    },
-    async close() {
-      await (await own)?.close();
-      await real.close();
-    },
-  };
-}
-
-/** Opens a deployment whose operator may also fail over, remove and lock modules, and starts both processes. */
-export async function openLiveDeployment(hosts: readonly string[], options: RealOptions = {}): Promise<LiveDeployment> {
-  const real = await openRealDeployment(hosts, options);
-  const file = join(real.directory, 'policy.yaml');
-  const policy = await readFile(file, 'utf8');
-  const operator =
-    'verbs: [deploy, release, rollback, adopt, migrate, backup, restore, repair, failover, drill, remove, restart, update, reboot, reboot --hard, lock, unlock, ack, silence, unsilence, ';
-  const verbs = policy.replace(/verbs: \[deploy, (?:failover, drill, remove, )?/, operator);
-  await writeFile(file, verbs);
-  try {
-    return { ...real, ...createChecker(real), bot: await real.start('bot'), worker: await real.start('worker') };
-  } catch (error) {
-    await real.close();
-    throw error;
-  }
-}
-
 /** Starts a run that needs one approval, and approves it as somebody else. */
-export async function approved(real: RealDeployment, text: string): Promise<RunState> {
+export async function approved(real: LiveDeployment, text: string): Promise<RunState> {
   return real.decide('approver', await real.run('operator', text), 'approve');
 }
 
 /** Gives a run all approvals that it asks for, also those of a second plan, and waits until it ends or pauses. */
-export async function approveAll(real: RealDeployment, run: RunState): Promise<RunState> {
+export async function approveAll(real: LiveDeployment, run: RunState): Promise<RunState> {
   for (const person of ['approver', 'approver2', 'approver', 'approver2']) {
     const state = await real.when(run, hasStopped);
     if (state.status !== 'waiting-approval') return state;
@@ -86,15 +35,15 @@ export async function approveAll(real: RealDeployment, run: RunState): Promise<R
 }
 
 /** Runs a command with as many approvals as it needs, and waits until it ends or pauses. */
-export async function command(real: RealDeployment, text: string): Promise<RunState> {
+export async function command(real: LiveDeployment, text: string): Promise<RunState> {
   return approveAll(real, await real.run('operator', text));
 }
 
-export const deployModule = (real: RealDeployment, module: string): Promise<RunState> =>
+export const deployModule = (real: LiveDeployment, module: string): Promise<RunState> =>
   command(real, `deploy ${module}`);
 
 /** The results of `status <module>`, run from Slack. */
-export async function runStatus(real: RealDeployment, module: string): Promise<CheckResult[]> {
+export async function runStatus(real: LiveDeployment, module: string): Promise<CheckResult[]> {
   const run = await real.run('viewer', `status ${module}`);
   const events = await real.events(await real.when(run, isOver));
   return events.flatMap((event) => (event.type === 'checks.answered' ? event.results : []));
@@ -106,7 +55,7 @@ export function listLosses(changes: readonly Change[] = []): string[] {
 }
 
 /** The losses that a command asks an approval for. Its run is then cancelled. */
-export async function planLosses(real: RealDeployment, text: string): Promise<string[]> {
+export async function planLosses(real: LiveDeployment, text: string): Promise<string[]> {
   const run = await real.when(await real.run('operator', text), hasStopped);
   if (run.status !== 'waiting-approval') throw new Error(`${text}: ${describeOutcome(run)}`);
   await real.slack.person('operator').command('#ops', '/keybuzz', `cancel ${run.runId}`);
@@ -118,7 +67,7 @@ type Finished = Extract<EventBody, { type: 'host.finished' }>;
 
 /** Runs a failover or drill, and returns what it measured itself. Tests use {@link runFailover}. */
 export async function measureFailover(
-  real: RealDeployment,
+  real: LiveDeployment,
   verb: 'failover' | 'drill',
   module: string,
 ): Promise<FailoverResult> {
@@ -144,7 +93,7 @@ export interface FailoverOptions {
  * ends well although the witness lost a write, or paused for longer than the run reports.
  */
 export async function runFailover(
-  real: RealDeployment,
+  real: LiveDeployment,
   verb: 'failover' | 'drill',
   module: string,
   { isAsynchronous = module === 'redis', afterwards }: FailoverOptions = {},
@@ -164,7 +113,7 @@ export async function runFailover(
 }
 
 /** Restarts a service. Throws unless the run ends with the service up. */
-export async function restartService(real: RealDeployment, host: string, service: string): Promise<void> {
+export async function restartService(real: LiveDeployment, host: string, service: string): Promise<void> {
   const outcome = describeOutcome(await command(real, `restart ${host} ${service}`));
   if (!/^ok: \d+ pass$/.test(outcome)) throw new Error(`restart ${host} ${service}: ${outcome}`);
 }
@@ -174,7 +123,7 @@ export async function restartService(real: RealDeployment, host: string, service
  * write or paused for longer than the run reports. Returns the answers of the scripts' own checks, by ID.
  */
 export async function interrupt(
-  real: RealDeployment,
+  real: LiveDeployment,
   module: (typeof WITNESSED)[number],
   text: string,
 ): Promise<Record<string, string>> {
@@ -194,7 +143,7 @@ export async function interrupt(
 }
 
 /** Resumes a run, and waits until it ends, pauses again or needs an approval. */
-export async function resume(real: RealDeployment, run: RunState, timeoutMs?: number): Promise<RunState> {
+export async function resume(real: LiveDeployment, run: RunState, timeoutMs?: number): Promise<RunState> {
   await real.decide('operator', run, 'resume');
   return real.when(run, hasStopped, timeoutMs);
 }

@@ -1,11 +1,12 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { expect } from '@jest/globals';
 import { describeOutcome } from '../helpers/slack/runs.ts';
+import type { LiveDeployment } from './deployment.ts';
 import type { Fleet } from './host/fleet.ts';
 import { startHost } from './host/host.ts';
 import { until } from './host/process.ts';
 import { fleetSettings } from './host/settings.ts';
-import { command, type LiveDeployment } from './operator.ts';
+import { command } from './operator.ts';
 
 /** Cuts the cables first, so that no node learns of another's end. */
 export async function powerOff(fleet: Fleet, hosts: readonly string[]): Promise<void> {

@@ -7,12 +7,12 @@ import type { Closer } from '../../src/jobs/index.ts';
 import { PROGRAM } from '../../src/modules/k3s/constants.ts';
 import { listBalancers } from '../../src/modules/lb/balancers.ts';
 import { SERVER_PIN } from '../../src/modules/minio/pin.ts';
+import { openLiveDeployment, type LiveDeployment } from './deployment.ts';
 import { startBalancer } from './platform/balancers.ts';
 import { startDns } from './host/dns.ts';
 import { startMirror } from './host/mirror.ts';
 import { run } from './host/process.ts';
 import { INSTALL_FAKE_K3S } from './k3s/cluster.ts';
-import { openLiveDeployment, type LiveDeployment } from './operator.ts';
 import { shell } from './shell.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -124,8 +124,8 @@ async function startNetworkServices(netns: string, hetzner: HetznerSandbox, clos
 
 /** What a test needs of the platform. */
 export interface PlatformOptions {
-  /** Hosts without a role in any module. */
-  otherHosts?: readonly string[];
+  /** Default: the smallest platform that has all roles. */
+  hosts?: readonly string[];
   /** Whether the test deploys base and K3s too, which is the default. */
   deploysAll?: boolean;
 }
@@ -135,10 +135,9 @@ export interface PlatformOptions {
  * to the resolvers.
  */
 export async function openWholePlatform({
-  otherHosts = [],
+  hosts = ROLES,
   deploysAll = true,
 }: PlatformOptions = {}): Promise<WholePlatform> {
-  const hosts = [...ROLES, ...otherHosts];
   const closers: Closer[] = [];
   const close = async () => {
     for (const one of closers.reverse()) await one();
@@ -159,7 +158,7 @@ export async function openWholePlatform({
     });
     closers.push(() => hetzner.close());
     const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
-    const real = await openLiveDeployment(hosts, { inventoryFile, environment, hasBase: deploysAll });
+    const real = await openLiveDeployment({ hosts, inventoryFile, environment, hasBase: deploysAll });
     closers.push(() => real.close());
     await startNetworkServices(real.fleet.netns, hetzner, closers);
     const on = (host: string, command: string) => shell(real.fleet, host, command);

@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { addShop } from '../../sandbox/fleet/apps/cluster.ts';
 import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
 import { startPrivateRedis, type PrivateRedis } from '../../sandbox/redis.ts';
@@ -9,6 +9,7 @@ import type { EventBody } from '../../src/jobs/run/events.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { openPlatform } from '../helpers/platform.ts';
 import { openTimeline, type Timeline } from '../jobs/retention/timeline.ts';
+import { describeLong } from '../long/options.ts';
 
 const DAYS = 365;
 /** Redis expires outputs by its own clock, so only those of the last days are written. */
@@ -94,59 +95,53 @@ async function fillStreams({ store, keys, now }: Timeline): Promise<void> {
   }
 }
 
-(process.env.KEYBUZZ_LONG === undefined ? describe.skip : describe)(
-  'a year with 45 read-only and 5 changing runs a day',
-  () => {
-    let server: PrivateRedis;
-    let time: Timeline;
-    const deploys: string[] = [];
+describeLong('a year with 45 read-only and 5 changing runs a day', () => {
+  let server: PrivateRedis;
+  let time: Timeline;
+  const deploys: string[] = [];
 
-    beforeAll(async () => {
-      server = await startPrivateRedis(undefined, ['--appendfsync', 'no']);
-      time = openTimeline(server);
-      const recordings = await record();
-      for (let day = 0; day < DAYS; day += 1) {
-        await time.passDays(1);
-        for (const command of DAILY) {
-          const recording = recordings.get(day % 7 === 0 && command.startsWith('reboot') ? UPDATE : command);
-          if (recording === undefined) throw new Error(`${command} was not recorded`);
-          const run = await replay(time, recording, day);
-          if (command.startsWith('deploy')) deploys.push(run);
-        }
+  beforeAll(async () => {
+    server = await startPrivateRedis(undefined, ['--appendfsync', 'no']);
+    time = openTimeline(server);
+    const recordings = await record();
+    for (let day = 0; day < DAYS; day += 1) {
+      await time.passDays(1);
+      for (const command of DAILY) {
+        const recording = recordings.get(day % 7 === 0 && command.startsWith('reboot') ? UPDATE : command);
+        if (recording === undefined) throw new Error(`${command} was not recorded`);
+        const run = await replay(time, recording, day);
+        if (command.startsWith('deploy')) deploys.push(run);
       }
-      await fillStreams(time);
-    }, 1_200_000);
+    }
+    await fillStreams(time);
+  }, 1_200_000);
 
-    afterAll(async () => {
-      await time.close();
-      await server.stop();
-    });
+  afterAll(async () => {
+    await time.close();
+    await server.stop();
+  });
 
-    it('leaves less than 100 MB in Redis', async () => {
-      const megabytes = Number(/used_memory:(\d+)/.exec(await time.store.redis.info('memory'))?.[1]) / 1e6;
-      process.stdout.write(`Redis holds ${megabytes.toFixed(1)} MB\n`);
-      expect(megabytes).toBeLessThan(100);
-    });
+  it('leaves less than 100 MB in Redis', async () => {
+    const megabytes = Number(/used_memory:(\d+)/.exec(await time.store.redis.info('memory'))?.[1]) / 1e6;
+    process.stdout.write(`Redis holds ${megabytes.toFixed(1)} MB\n`);
+    expect(megabytes).toBeLessThan(100);
+  });
 
-    it('still shows one changed event of the first week, without blocking the process', async () => {
-      const [, , run = ''] = deploys;
-      await time.forge(run);
-      const delays = monitorEventLoopDelay();
-      delays.enable();
-      const { faults, runs } = await time.audit.verify();
-      delays.disable();
-      process.stdout.write(`The longest pause was ${Math.round(delays.max / 1e6)} ms\n`);
-      expect(faults).toEqual([{ run, kind: 'changed', text: 'event 1 was changed, or the one before it is missing' }]);
-      expect(runs).toBe(5 * DAYS + 45 * 31);
-      expect(delays.max / 1e6).toBeLessThan(2000);
-    });
+  it('still shows one changed event of the first week, without blocking the process', async () => {
+    const [, , run = ''] = deploys;
+    await time.forge(run);
+    const delays = monitorEventLoopDelay();
+    delays.enable();
+    const { faults, runs } = await time.audit.verify();
+    delays.disable();
+    process.stdout.write(`The longest pause was ${Math.round(delays.max / 1e6)} ms\n`);
+    expect(faults).toEqual([{ run, kind: 'changed', text: 'event 1 was changed, or the one before it is missing' }]);
+    expect(runs).toBe(5 * DAYS + 45 * 31);
+    expect(delays.max / 1e6).toBeLessThan(2000);
+  });
 
-    it('lists the request, approval and end of every update', async () => {
-      const { entries, more } = await time.audit.entries(
-        { verb: 'update', sinceMs: 0, untilMs: Date.UTC(2030, 0) },
-        20,
-      );
-      expect(entries.length + more).toBe(53 * 3);
-    });
-  },
-);
+  it('lists the request, approval and end of every update', async () => {
+    const { entries, more } = await time.audit.entries({ verb: 'update', sinceMs: 0, untilMs: Date.UTC(2030, 0) }, 20);
+    expect(entries.length + more).toBe(53 * 3);
+  });
+});

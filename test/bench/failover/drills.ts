@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LiveDeployment } from '../../fleet/operator.ts';
+import type { LiveDeployment } from '../../fleet/deployment.ts';
 import type { Bench, BenchContext } from '../bench.ts';
 import { computeSpread, type Figure } from '../stats.ts';
 import { DRILL_ENGINES, type DrillEngine, type TunedEngine } from './engines.ts';

@@ -1,12 +1,12 @@
-import { CANARIES as REDIS_SECRETS } from '../../fleet/deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../../fleet/deployment.ts';
 import { until } from '../../fleet/host/process.ts';
 import * as mariadb from '../../fleet/mariadb/cluster.ts';
 import * as minio from '../../fleet/minio/cluster.ts';
-import { openLiveDeployment, type LiveDeployment } from '../../fleet/operator.ts';
 import * as postgresql from '../../fleet/postgresql/cluster.ts';
 import * as proxysql from '../../fleet/proxysql/cluster.ts';
 import * as rabbitmq from '../../fleet/rabbitmq/cluster.ts';
 import * as redis from '../../fleet/redis/moves.ts';
+import { CANARIES as REDIS_SECRETS } from '../../fleet/redis/moves.ts';
 import type { PhaseEnds } from './phases.ts';
 
 /** A service with a drill. All questions about its nodes are answered by the service itself, not by our checks. */
@@ -54,7 +54,7 @@ const REDIS: TunedEngine = {
   hosts: redis.HOSTS,
   secrets: REDIS_SECRETS,
   unit: 'redis-server.service',
-  open: () => openLiveDeployment(redis.HOSTS),
+  open: () => openLiveDeployment({ empty: ['redis'] }),
   nextHost: (real) => redis.findRedisPrimary(real),
   servesWithout: async (real, without) => ![without, 'none'].includes(await redis.findRedisPrimary(real)),
   async isMember(real, host) {
@@ -83,7 +83,7 @@ const POSTGRESQL_RAFT: TunedEngine = {
   hosts: postgresql.HOSTS,
   secrets: postgresql.CANARIES,
   unit: 'patroni.service',
-  open: () => postgresql.openPostgresql(),
+  open: () => openLiveDeployment({ empty: ['postgresql'] }),
   nextHost: (real) => postgresql.findPrimary(real),
   servesWithout: async (real, without) => (await postgresql.findPrimary(real)) !== without,
   async isMember(real, host) {
@@ -123,7 +123,7 @@ const RABBITMQ: DrillEngine = {
   hosts: rabbitmq.HOSTS,
   secrets: rabbitmq.CANARIES,
   unit: 'rabbitmq-server.service',
-  open: () => rabbitmq.openRabbitmq(),
+  open: () => openLiveDeployment({ empty: ['rabbitmq'] }),
   nextHost: (real) => queueLeader(real, 'queue-01'),
   async servesWithout(real, without) {
     const other = rabbitmq.servers.find((host) => host !== without) ?? '';
@@ -156,7 +156,7 @@ const MARIADB: TunedEngine = {
   unit: 'mariadb.service',
   hosts: [...mariadb.servers, mariadb.PROBE_HOST],
   secrets: mariadb.CANARIES,
-  open: () => mariadb.openMariadb(),
+  open: () => openLiveDeployment({ empty: ['mariadb'] }),
   nextHost: (real) => mariadb.findChosen(real),
   servesWithout: goesOnWithout,
   isMember: (real) => isGaleraWhole(real),
@@ -186,7 +186,7 @@ const PROXYSQL: DrillEngine = {
   unit: 'mariadb.service',
   hosts: proxysql.HOSTS,
   secrets: { ...proxysql.CANARIES, ...mariadb.CANARIES },
-  open: () => proxysql.openProxysql(),
+  open: () => openLiveDeployment({ empty: ['mariadb', 'proxysql'] }),
   nextHost: (real) => findWriter(real),
   async servesWithout(real, without) {
     return (await goesOnWithout(real, without)) && ![without, 'none'].includes(await findWriter(real));
@@ -224,7 +224,7 @@ const MINIO: DrillEngine = {
   unit: minio.UNIT,
   hosts: [...minio.servers, minio.PROBE_HOST],
   secrets: minio.CANARIES,
-  open: () => minio.openMinio(),
+  open: () => openLiveDeployment({ empty: ['minio'] }),
   repair: 'deploy minio',
   nextHost: () => Promise.resolve(minio.servers.at(-1) ?? 'none'),
   async servesWithout(real, without) {

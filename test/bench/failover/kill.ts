@@ -3,10 +3,11 @@ import { loadInventory } from '../../../src/inventory/index.ts';
 import { notPassing } from '../../../src/jobs/steps/checks.ts';
 import type { ChecksStep, ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
 import { findModule } from '../../../src/modules/index.ts';
+import type { LiveDeployment } from '../../fleet/deployment.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { DrillEngine } from './engines.ts';
 import { until } from '../../fleet/host/process.ts';
-import { runStatus, command, measureFailover, type LiveDeployment } from '../../fleet/operator.ts';
+import { runStatus, command, measureFailover } from '../../fleet/operator.ts';
 import { runScript, type Ran } from '../../fleet/run-script.ts';
 import { planSteps } from '../../modules/operations.ts';
 

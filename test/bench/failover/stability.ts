@@ -1,4 +1,4 @@
-import type { LiveDeployment } from '../../fleet/operator.ts';
+import type { LiveDeployment } from '../../fleet/deployment.ts';
 import type { Bench } from '../bench.ts';
 import { computeSpread, type Figure } from '../stats.ts';
 import { attachVolumes, DISTURBANCES, pause } from './disturbances.ts';

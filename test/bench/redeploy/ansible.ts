@@ -2,7 +2,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import type { RealDeployment } from '../../fleet/deployment.ts';
+import type { LiveDeployment } from '../../fleet/deployment.ts';
 import type { FleetHost } from '../../fleet/host/inventory.ts';
 import { run } from '../../fleet/host/process.ts';
 import { fleetSettings } from '../../fleet/host/settings.ts';
@@ -25,7 +25,7 @@ const chooseGroup = ({ name }: FleetHost): 'servers' | 'proxies' =>
   name.startsWith('haproxy') ? 'proxies' : 'servers';
 
 /** Fetches the content of every file that the playbook lists from the host that has it. */
-async function fetchSources(real: RealDeployment, hosts: readonly FleetHost[], directory: string): Promise<void> {
+async function fetchSources(real: LiveDeployment, hosts: readonly FleetHost[], directory: string): Promise<void> {
   const [play] = z.tuple([Play]).parse(parse(await readFile(PLAYBOOK, 'utf8')));
   await Promise.all(
     hosts.flatMap((host) =>
@@ -40,7 +40,7 @@ async function fetchSources(real: RealDeployment, hosts: readonly FleetHost[], d
 }
 
 /** What Ansible's modules need on a host: Python with its apt bindings. */
-async function installPython(real: RealDeployment, hosts: readonly FleetHost[]): Promise<void> {
+async function installPython(real: LiveDeployment, hosts: readonly FleetHost[]): Promise<void> {
   const install = 'DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends python3 python3-apt';
   await Promise.all(
     hosts.map(async ({ name }) => {
@@ -52,7 +52,7 @@ async function installPython(real: RealDeployment, hosts: readonly FleetHost[]):
 
 /** Prepares deployed hosts for the playbook, and leaves an OpenSSH master connection to each open. */
 export async function openPlaybook(
-  real: RealDeployment,
+  real: LiveDeployment,
   hosts: readonly FleetHost[],
   directory: string,
 ): Promise<Playbook> {

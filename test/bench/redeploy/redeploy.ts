@@ -1,4 +1,4 @@
-import { openRealDeployment, type RealDeployment } from '../../fleet/deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../../fleet/deployment.ts';
 import { defaultHosts } from '../../fleet/host/inventory.ts';
 import { command } from '../../fleet/operator.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
@@ -6,12 +6,13 @@ import type { Bench } from '../bench.ts';
 import { untilQuiet } from '../fanout/quiet.ts';
 import { measureInTurn, computeRatios, getSamples, computeSpread, type Figure } from '../stats.ts';
 import { openPlaybook } from './ansible.ts';
+import { CREDENTIALS } from '../../fleet/redis/moves.ts';
 
 /** A deploy that changes nothing may take this share of the playbook's time. */
 const SHARE_MAX = 0.1;
 
 /** Types the command, and waits for the message with its outcome. Throws unless there was nothing to change. */
-async function redeploy(real: RealDeployment): Promise<void> {
+async function redeploy(real: LiveDeployment): Promise<void> {
   const run = await command(real, 'deploy redis');
   const events = await real.events(run);
   const started = events.filter(({ type }) => type === 'host.started').length;
@@ -32,10 +33,8 @@ export const bench: Bench = {
   name: 'redeploy',
   hosts: defaultHosts,
   async run({ hosts, rounds, directory, progress }): Promise<Figure[]> {
-    const real = await openRealDeployment(defaultHosts);
+    const real = await openLiveDeployment({ hosts: defaultHosts, credentials: CREDENTIALS });
     try {
-      await real.start('worker');
-      await real.start('bot');
       progress('deploys redis on empty hosts');
       const first = describeOutcome(await command(real, 'deploy redis'));
       if (!first.startsWith('ok')) throw new Error(`deploy redis: ${first}`);

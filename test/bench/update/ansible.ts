@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { CANARIES } from '../../fleet/deployment.ts';
 import { chooseHosts } from '../../fleet/host/inventory.ts';
 import { run } from '../../fleet/host/process.ts';
 import { fleetSettings } from '../../fleet/host/settings.ts';
 import { CANARIES as POSTGRESQL_CANARIES } from '../../fleet/postgresql/cluster.ts';
+import { CANARIES } from '../../fleet/redis/moves.ts';
 import { ansibleSettings, inventoryLine, sshOptions } from '../fanout/peers.ts';
 import { GROUPS, HOSTS } from './hosts.ts';
 

@@ -1,8 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
-import { CREDENTIALS as REDIS_CREDENTIALS, type RealDeployment } from '../../fleet/deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../../fleet/deployment.ts';
 import { SERVERS as MARIADB, SMALL_CACHE } from '../../fleet/mariadb/cluster.ts';
-import { openLiveDeployment, type LiveDeployment } from '../../fleet/operator.ts';
 import {
   askServer,
   CREDENTIALS,
@@ -12,7 +11,7 @@ import {
   SERVERS as POSTGRESQL,
 } from '../../fleet/postgresql/cluster.ts';
 import { PROXIES as PROXYSQL } from '../../fleet/proxysql/cluster.ts';
-import { findRedisPrimary, SERVERS as REDIS } from '../../fleet/redis/moves.ts';
+import { findRedisPrimary, SERVERS as REDIS, CREDENTIALS as REDIS_CREDENTIALS } from '../../fleet/redis/moves.ts';
 import { shell } from '../../fleet/shell.ts';
 import { listOldCode, offerUpdates } from '../../fleet/update/offers.ts';
 import { BOOT_ID } from '../../fleet/update/results.ts';
@@ -37,23 +36,23 @@ const REBOOTED = HOSTS.filter((host) => host !== PROBE_HOST);
 /** Opens a deployment whose inventory has only these hosts. They are still empty. */
 export async function openHosts(directory: string): Promise<LiveDeployment> {
   const inventoryFile = await writeInventory(directory, HOSTS, SMALL_CACHE);
-  return openLiveDeployment(HOSTS, { inventoryFile, credentials: { ...CREDENTIALS, ...REDIS_CREDENTIALS } });
+  return openLiveDeployment({ hosts: HOSTS, inventoryFile, credentials: { ...CREDENTIALS, ...REDIS_CREDENTIALS } });
 }
 
 /** Installs what either side would install on its first run: tools for the playbook, and clients for the test writes. */
-export async function installTools({ fleet }: RealDeployment): Promise<void> {
+export async function installTools({ fleet }: LiveDeployment): Promise<void> {
   const install = 'apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends';
   await Promise.all(HOSTS.map((host) => shell(fleet, host, `${install} curl python3-apt`)));
   await shell(fleet, PROBE_HOST, `${install} python3-pymysql python3-redis`);
 }
 
 /** Without a host at this address, each of ProxySQL's checks would wait for its load balancer until it times out. */
-export async function occupyBalancerAddress({ fleet }: RealDeployment): Promise<void> {
+export async function occupyBalancerAddress({ fleet }: LiveDeployment): Promise<void> {
   await shell(fleet, PROBE_HOST, `ip address add ${DEFAULT_PLATFORM.loadBalancers.mariadb.address}/32 dev enp7s0`);
 }
 
 /** Makes each boot take this much longer, without using a processor: like the firmware and kernel of a server. */
-export async function delayBoots({ fleet }: RealDeployment, seconds: number): Promise<void> {
+export async function delayBoots({ fleet }: LiveDeployment, seconds: number): Promise<void> {
   const script = `cat >/etc/systemd/system/firmware.service <<END
 [Unit]
 DefaultDependencies=no
@@ -70,7 +69,7 @@ touch /run/booted && systemctl enable --now firmware`;
 }
 
 /** Offers every host newer packages, and has it ask for a reboot. */
-export async function makeOutdated({ fleet }: RealDeployment): Promise<void> {
+export async function makeOutdated({ fleet }: LiveDeployment): Promise<void> {
   await Promise.all(HOSTS.map((host) => shell(fleet, host, 'rm -rf /srv/offers && apt-get clean')));
   await Promise.all(Object.values(GROUPS).map(({ hosts, updated }) => offerUpdates(fleet, hosts, [updated])));
   await Promise.all(REBOOTED.map((host) => shell(fleet, host, 'touch /run/reboot-required')));
@@ -83,7 +82,7 @@ interface Expectation {
   terms: number[];
 }
 
-async function readTerms(real: RealDeployment): Promise<number[]> {
+async function readTerms(real: LiveDeployment): Promise<number[]> {
   const timeline = await askServer(
     real,
     await findPrimary(real),
@@ -97,7 +96,7 @@ async function readTerms(real: RealDeployment): Promise<number[]> {
 const SHOW = "--show --showformat '${Package} ${Version}\\n'";
 
 /** Reads from the hosts what is installed and on offer. */
-export async function readExpectation(real: RealDeployment): Promise<Expectation> {
+export async function readExpectation(real: LiveDeployment): Promise<Expectation> {
   const offered = `for file in /srv/offers/pool/*/*.deb; do dpkg-deb ${SHOW} "$file" || exit; done`;
   const newest = `set -o pipefail; { ${offered}; dpkg-query ${SHOW}; } | awk '!seen[$1]++'`;
   const hosts = HOSTS.map(async (host) => ({
@@ -109,7 +108,7 @@ export async function readExpectation(real: RealDeployment): Promise<Expectation
 }
 
 /** Throws unless exactly the offered packages were installed, the hosts were rebooted, and each primary moved once. */
-export async function requireUpdated(real: RealDeployment, { hosts, terms }: Expectation): Promise<void> {
+export async function requireUpdated(real: LiveDeployment, { hosts, terms }: Expectation): Promise<void> {
   for (const { host, packages, bootId } of hosts) {
     const found = {
       host,

@@ -1,4 +1,4 @@
-import { describeLong } from '../../fleet/long.ts';
+import { describeLong } from '../../long/options.ts';
 import { describeConcurrency } from './suite.ts';
 
 describeLong('without Sentinel', () => describeConcurrency('one Redis'));

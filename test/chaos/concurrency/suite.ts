@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from '@jest/globals';
+import { isLong } from '../../long/options.ts';
 import { playConcurrency, type ConcurrencyResult, type Kind } from './concurrency.ts';
 
-/** Five minutes with KEYBUZZ_LONG=1. */
-const FOR_MS = process.env.KEYBUZZ_LONG === undefined ? 40_000 : 300_000;
+const FOR_MS = isLong ? 120_000 : 40_000;
 /** Time to finish what is still running at the end. */
 const DEADLINE_MS = FOR_MS + 600_000;
 

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { freePort } from '../../../sandbox/redis.ts';
-import { describeLong } from '../../fleet/long.ts';
+import { describeLong } from '../../long/options.ts';
 import { describeOutcome, hasStopped, isOver } from '../../helpers/slack/runs.ts';
 import { ALARM, cleanUpClocks, openInstallation, type Installation } from './installation.ts';
 import { startNtfy, type Ntfy } from './ntfy.ts';

@@ -6,6 +6,7 @@ import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { findMessages, readable, findRootMessages } from '../../helpers/slack/messages.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import type { InjectedFault } from '../injected.ts';
 import { command, deployModule, runFailover } from '../operator.ts';
@@ -14,7 +15,7 @@ import { DATA, FAULTS as POSTGRESQL_FAULTS } from '../postgresql/faults.ts';
 import { FAULTS as REDIS_FAULTS } from '../redis/faults.ts';
 import { findRedisPrimary, SERVERS as REDIS_SERVERS } from '../redis/moves.ts';
 import { shell } from '../shell.ts';
-import { dueMs, openWatched, recoveredMs, type Opened, type Watched } from './monitor.ts';
+import { dueMs, watchDeployment, recoveredMs, type Opened, type Watched } from './monitor.ts';
 
 /** A shell fault from a module's list. */
 function findFault(faults: readonly InjectedFault[], title: string): { make: string; undo: string } {
@@ -42,7 +43,8 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
   const wanted: string[] = [];
 
   beforeAll(async () => {
-    real = await openWatched();
+    real = watchDeployment(await openLiveDeployment({ empty: ['postgresql', 'redis'] }));
+    // Alerts link to the last run that changed the module, so this KeyBuzz has to install both modules itself.
     for (const { name } of [redis, postgresql]) deployed[name] = await deployModule(real, name);
     for (const module of [redis, postgresql]) {
       expect((await real.ask(module)).filter(({ answer }) => answer === 'fail' || answer === 'unknown')).toEqual([]);

@@ -5,10 +5,7 @@ import { openEngine, type Alert, type AlertEvent, type Engine } from '../../../s
 import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Started } from '../../helpers/deployment.ts';
 import { keyIn, readable, findRootMessages } from '../../helpers/slack/messages.ts';
-import { CREDENTIALS as REDIS_CREDENTIALS } from '../deployment.ts';
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
-import { CREDENTIALS as POSTGRESQL_CREDENTIALS, HOSTS as POSTGRESQL_HOSTS } from '../postgresql/cluster.ts';
-import { HOSTS as REDIS_HOSTS } from '../redis/moves.ts';
+import type { LiveDeployment } from '../deployment.ts';
 
 /** The monitor's interval for each module, ms. */
 const EVERY_MS = 3_000;
@@ -104,11 +101,8 @@ function watchMonitor(
   };
 }
 
-/** Opens both modules' hosts, empty; nothing is monitored before the worker is restarted. */
-export async function openWatched(): Promise<Watched> {
-  const real = await openLiveDeployment([...new Set([...POSTGRESQL_HOSTS, ...REDIS_HOSTS])], {
-    credentials: { ...POSTGRESQL_CREDENTIALS, ...REDIS_CREDENTIALS },
-  });
+/** Adds to a deployment what follows its monitor. Nothing is monitored before the worker is restarted. */
+export function watchDeployment(real: LiveDeployment): Watched {
   const endpoint = parseRedisUrl(real.redis.url);
   const engine = openEngine({ endpoint, prefix: 'keybuzz', sweepMs: 500, warn: () => undefined });
   const running: Record<'bot' | 'worker', Started> = { bot: real.bot, worker: real.worker };

@@ -1,10 +1,9 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { createApps } from '../../../src/modules/apps/index.ts';
 import { KUBERNETES } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { filesWithCanary, hasCanary, watchedWhile } from '../canary.ts';
 import { describeFaults } from '../injected.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { runStatus, runFailover } from '../operator.ts';
 import { runScript } from '../run-script.ts';
 import { shell } from '../shell.ts';
@@ -19,7 +18,7 @@ import {
   ENTRY_POINTS,
   type AppsDeployment,
 } from './cluster.ts';
-import { issueOurs, listFaults } from './faults.ts';
+import { issueOurs, buildAppsTable } from './faults.ts';
 import { request, requestsWhile } from './requests.ts';
 import { describeRollouts } from './rollouts.ts';
 import { describeSharedCluster, describeTakeovers } from './shared-cluster.ts';
@@ -108,13 +107,12 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
     expect(await real.listPods('platform-api')).toEqual(onEachWorker('1.1.0'));
   });
 
-  describeFaults({
-    module: createApps([]),
-    faults: listFaults(() => real.balancers['lb-keybuzz-1']),
-    fixtures: [{ check: 'drift', test: 'test/fleet/releases/git.ts', because: 'it needs a Git repository' }],
-    note: 'Tested on a kubeadm cluster, with Traefik in place of Ingress NGINX (docs/testing.md).',
-    open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'apps') }),
-  });
+  describeFaults(
+    buildAppsTable(() => real.balancers['lb-keybuzz-1']),
+    {
+      open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'apps') }),
+    },
+  );
 
   describeSharedCluster(() => real);
 });

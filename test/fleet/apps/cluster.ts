@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { startBalancer, type Balancer } from '../platform/balancers.ts';
 import { NODES, writeClusterInventory } from '../k3s/cluster.ts';
 import { REGISTRY, startCluster, type Cluster } from '../kubernetes/cluster.ts';
-import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import { command } from '../operator.ts';
 
 /** Canaries: what the applications are given, which no plan and no log may show. */
 export const CANARIES = {
@@ -47,7 +48,8 @@ export const APP_NAMES = APPS.map(({ name }) => name);
 /** Opens a cluster of three masters and two workers. No app is pinned or deployed yet. */
 export async function openApps(): Promise<AppsDeployment> {
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-apps-'));
-  const real = await openLiveDeployment(NODES, {
+  const real = await openLiveDeployment({
+    hosts: NODES,
     inventoryFile: await writeClusterInventory(directory),
     credentials: {
       'apps.env': `SESSION_KEY=${CANARIES.SESSION_KEY}\n`,

@@ -1,6 +1,6 @@
 import { issueCertificate } from '../kubernetes/certificate.ts';
 import type { Balancer } from '../platform/balancers.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, FaultTable } from '../injected.ts';
 import { KUBECTL, REGISTRY } from '../kubernetes/cluster.ts';
 import { MASTER } from './cluster.ts';
 
@@ -92,3 +92,11 @@ export const listFaults = (balancer: () => Balancer): InjectedFault[] => [
     turns: { entry: 'warn' },
   },
 ];
+
+export const buildAppsTable = (balancer: () => Balancer): FaultTable => ({
+  module: 'apps',
+  note: 'Tested on a kubeadm cluster, with Traefik in place of Ingress NGINX (docs/testing.md).',
+  unusual: {},
+  faults: listFaults(balancer),
+  fixtures: [{ check: 'drift', test: 'test/fleet/releases/git.ts', because: 'it needs a Git repository' }],
+});

@@ -3,7 +3,7 @@ import { loadInventory } from '../../../src/inventory/index.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
 import { until } from '../host/process.ts';
 import { REGISTRY } from '../kubernetes/cluster.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { runScript } from '../run-script.ts';
 import { planSteps } from '../../modules/operations.ts';
 import { CANARIES, onEachWorker, serving, type AppsDeployment } from './cluster.ts';

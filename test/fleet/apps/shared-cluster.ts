@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { REGISTRY } from '../kubernetes/cluster.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { APP_NAMES, serving, type AppsDeployment } from './cluster.ts';
 
 // What KeyBuzz does to the objects that other people and tools have in the cluster.

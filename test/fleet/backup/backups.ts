@@ -5,8 +5,9 @@ import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { inventory } from '../../commands/fakes.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, runStatus, type LiveDeployment } from '../operator.ts';
+import { command, runStatus } from '../operator.ts';
 
 export const STORE = 'backup-01';
 export const VOLUME = '/opt/keybuzz/backup';

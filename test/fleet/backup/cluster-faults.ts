@@ -2,9 +2,11 @@ import { expect, it } from '@jest/globals';
 import { hasTouched } from '../../../src/jobs/run/next-action.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
 import { dumpRedis, hasCanary, watchedWhile } from '../canary.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, runStatus, type LiveDeployment } from '../operator.ts';
+import { command, runStatus } from '../operator.ts';
 import { SERVERS } from '../postgresql/cluster.ts';
+import { takeTurns, type Layout } from '../turns.ts';
 import { attempt, awaitAnswer, listKept, markTime, readSource, sh, STORE, succeed } from './backups.ts';
 import { cancelRestore, killWorkerAt, restoreDespite, startRestore, type Faults } from './crashes.ts';
 import { ask, expectDropUndone } from './point-in-time.ts';
@@ -38,7 +40,9 @@ export async function awaitHealthy(cluster: Cluster): Promise<string> {
 }
 
 /** Sets backups up, and tests the faults of the stream. */
-export function describeStream(get: () => Cluster): void {
+export function describeStream(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
   it('is backed up without a restart, shows no credential meanwhile, and has nothing to do a second time', async () => {
     const { real, admin } = get();
     const readStarts = () => Promise.all(NODES.map((host) => admin(host, 'select pg_postmaster_start_time()')));
@@ -51,7 +55,7 @@ export function describeStream(get: () => Cluster): void {
     expect(await attempt(real, 'deploy backup')).toBe('ok: Nothing to change.');
   });
 
-  it('brings back every earlier row after a failover, a drill and DROP TABLE in one WAL segment', async () => {
+  itInTurn('brings back every earlier row after a failover, a drill and DROP TABLE in one WAL segment', async () => {
     const { real } = get();
     const readSegment = () => ask(real, 'select right(pg_walfile_name(pg_current_wal_lsn()), 16)');
     await expectDropUndone(real, async () => {
@@ -64,65 +68,74 @@ export function describeStream(get: () => Cluster): void {
     expect(await attempt(real, 'status backup')).toBe('ok: 8 pass, 2 warn');
   });
 
-  it('follows the new primary within 2 min of a cut cable, and refuses to restore while that node is away', async () => {
-    const { real } = get();
-    const primary = await awaitHealthy(get());
-    await real.fleet.linkDown(primary);
-    const cut = Date.now() / 1000;
-    try {
-      const follows = async () =>
-        ((await readSource(real, 'postgresql')).windows.at(-1)?.[1] ?? 0) > cut + 5 || undefined;
-      await until('the stream', 120_000, follows, 3_000);
-      const refused = await command(real, 'restore postgresql');
-      expect(describeOutcome(refused)).toMatch(new RegExp(`^refused: ${primary} is unreachable.*second primary`));
-      expect(hasTouched(refused)).toBe(false);
-    } finally {
-      await real.fleet.linkUp(primary);
-    }
-    await awaitHealthy(get());
-    await awaitAnswer(real, 'gaps', 'pass', 0);
-    await succeed(real, 'validate backup');
-  });
+  itInTurn(
+    'follows the new primary within 2 min of a cut cable, and refuses to restore while that node is away',
+    async () => {
+      const { real } = get();
+      const primary = await awaitHealthy(get());
+      await real.fleet.linkDown(primary);
+      const cut = Date.now() / 1000;
+      try {
+        const follows = async () =>
+          ((await readSource(real, 'postgresql')).windows.at(-1)?.[1] ?? 0) > cut + 5 || undefined;
+        await until('the stream', 120_000, follows, 3_000);
+        const refused = await command(real, 'restore postgresql');
+        expect(describeOutcome(refused)).toMatch(new RegExp(`^refused: ${primary} is unreachable.*second primary`));
+        expect(hasTouched(refused)).toBe(false);
+      } finally {
+        await real.fleet.linkUp(primary);
+      }
+      await awaitHealthy(get());
+      await awaitAnswer(real, 'gaps', 'pass', 0);
+      await succeed(real, 'validate backup');
+    },
+  );
 }
 
-export function describeLostSlot(get: () => Cluster): void {
-  it('alerts before the slot is lost, keeps the primary alive, starts again by itself, and shows the gap', async () => {
-    const { real, admin } = get();
-    const primary = await awaitHealthy(get());
-    const onAll = async (...statements: string[]) => {
-      for (const sql of statements) await Promise.all(NODES.map((host) => admin(host, sql)));
-    };
-    const writeSegments = async (count: number) => {
-      for (let done = 0; done < count; done += 1) await admin(primary, 'select pg_current_xact_id(), pg_switch_wal()');
-    };
-    await onAll("alter system set max_slot_wal_keep_size = '160MB'", 'select pg_reload_conf()');
-    await sh(real, STORE, 'systemctl stop keybuzz-stream@postgresql');
-    await writeSegments(9);
-    await awaitAnswer(real, 'slot', 'fail', 0);
-    await awaitAnswer(real, 'jobs', 'fail', 0);
+export function describeLostSlot(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
 
-    await real.fleet.stop(STORE);
-    await markTime();
-    const inGap = await markTime();
-    const isLost = async () => {
-      await writeSegments(2);
-      await onAll('checkpoint');
-      const status = await admin(
-        primary,
-        "select wal_status from pg_replication_slots where slot_name = 'keybuzz_backup'",
-      );
-      return status === 'lost' || undefined;
-    };
-    await until('a lost slot', 120_000, isLost, 3_000);
-    await ask(real, "insert into notes values ('in the gap')");
-    await onAll('alter system reset max_slot_wal_keep_size', 'select pg_reload_conf()');
-    await real.fleet.boot(STORE);
+  itInTurn(
+    'alerts before the slot is lost, keeps the primary alive, starts again by itself, and shows the gap',
+    async () => {
+      const { real, admin } = get();
+      const primary = await awaitHealthy(get());
+      const onAll = async (...statements: string[]) => {
+        for (const sql of statements) await Promise.all(NODES.map((host) => admin(host, sql)));
+      };
+      const writeSegments = async (count: number) => {
+        for (let done = 0; done < count; done += 1)
+          await admin(primary, 'select pg_current_xact_id(), pg_switch_wal()');
+      };
+      await onAll("alter system set max_slot_wal_keep_size = '160MB'", 'select pg_reload_conf()');
+      await sh(real, STORE, 'systemctl stop keybuzz-stream@postgresql');
+      await writeSegments(9);
+      await awaitAnswer(real, 'slot', 'fail', 0);
+      await awaitAnswer(real, 'jobs', 'fail', 0);
 
-    const hasGap = async () => (await readSource(real, 'postgresql')).problem.includes('older WAL') || undefined;
-    await until('a new backup', 240_000, hasGap, 3_000);
-    expect(await attempt(real, `restore postgresql ${inGap}`)).toMatch(/^refused: .*No backup covers.*nearest times/);
-    await succeed(real, 'validate backup');
-  });
+      await real.fleet.stop(STORE);
+      await markTime();
+      const inGap = await markTime();
+      const isLost = async () => {
+        await writeSegments(2);
+        await onAll('checkpoint');
+        const status = await admin(
+          primary,
+          "select wal_status from pg_replication_slots where slot_name = 'keybuzz_backup'",
+        );
+        return status === 'lost' || undefined;
+      };
+      await until('a lost slot', 120_000, isLost, 3_000);
+      await ask(real, "insert into notes values ('in the gap')");
+      await onAll('alter system reset max_slot_wal_keep_size', 'select pg_reload_conf()');
+      await real.fleet.boot(STORE);
+
+      const hasGap = async () => (await readSource(real, 'postgresql')).problem.includes('older WAL') || undefined;
+      await until('a new backup', 240_000, hasGap, 3_000);
+      expect(await attempt(real, `restore postgresql ${inGap}`)).toMatch(/^refused: .*No backup covers.*nearest times/);
+      await succeed(real, 'validate backup');
+    },
+  );
 }
 
 /** Restores to before a write, with a fault at each of these steps. The old data must be intact, and there are never two primaries. */
@@ -144,19 +157,21 @@ async function expectRestoreSurvives(cluster: Cluster, faults: Faults): Promise<
 }
 
 /** The faults of a restore. */
-export function describeRestore(get: () => Cluster): void {
+export function describeRestore(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
   const crash = (host: string) => async () => {
     await get().real.fleet.kill(host);
     await get().real.fleet.boot(host);
   };
 
-  it('finishes a restore although the worker dies at each step', async () => {
+  itInTurn('finishes a restore although the worker dies at each step', async () => {
     const { real } = get();
     const steps = ['copy', 'fetch', 'clean', 'stop', 'start', 'join', 'replicas', 'backup'];
     await expectRestoreSurvives(get(), killWorkerAt(real, steps));
   });
 
-  it('finishes a restore although a host dies at each step that changes the cluster', async () => {
+  itInTurn('finishes a restore although a host dies at each step that changes the cluster', async () => {
     const crashAtWork = (host: string, sign: string) => async () => {
       await sh(get().real, host, `timeout 120 sh -c 'until ${sign}; do sleep 0.01; done'`);
       await crash(host)();
@@ -170,7 +185,7 @@ export function describeRestore(get: () => Cluster): void {
     });
   });
 
-  it('leaves the cluster alone when the backup host dies while it makes the copy', async () => {
+  itInTurn('leaves the cluster alone when the backup host dies while it makes the copy', async () => {
     const { real, admin } = get();
     const before = await admin(FIRST, 'select pg_postmaster_start_time()');
     await succeed(real, 'backup postgresql');
@@ -181,7 +196,7 @@ export function describeRestore(get: () => Cluster): void {
     expect(await admin(FIRST, 'select pg_postmaster_start_time()')).toBe(before);
   });
 
-  it('still names the old data when a second restore follows one that was cancelled', async () => {
+  itInTurn('still names the old data when a second restore follows one that was cancelled', async () => {
     const { real } = get();
     await succeed(real, 'backup postgresql');
     const kept = listKept(await cancelRestore(real, 'postgresql', 'stop'));
@@ -189,7 +204,7 @@ export function describeRestore(get: () => Cluster): void {
     await awaitHealthy(get());
   });
 
-  it('offers to repair the replicas when a restore is cancelled halfway', async () => {
+  itInTurn('offers to repair the replicas when a restore is cancelled halfway', async () => {
     const { real } = get();
     await succeed(real, 'backup postgresql');
     await cancelRestore(real, 'postgresql', 'start');
@@ -200,7 +215,7 @@ export function describeRestore(get: () => Cluster): void {
     await awaitHealthy(get());
   });
 
-  it('has the last commit when all nodes lose their disks just after it', async () => {
+  itInTurn('has the last commit when all nodes lose their disks just after it', async () => {
     const { real, rebuild } = get();
     await succeed(real, 'backup postgresql');
     await ask(real, "insert into notes values ('last')");

@@ -1,8 +1,9 @@
 import { expect } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { approveAll, approved, resume, type LiveDeployment } from '../operator.ts';
+import { approveAll, approved, resume } from '../operator.ts';
 
 /** What goes wrong once a step has begun, by the step's id, in the order of the plan. */
 export type Faults = Record<string, () => Promise<void>>;

@@ -1,4 +1,4 @@
-import type { LiveDeployment } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
 
 /** Before `deploy backup`: keeps the full hour from adding a backup in the middle of a test. */

@@ -1,6 +1,6 @@
 import { expect } from '@jest/globals';
 import { readBlock } from '../../docs/markdown.ts';
-import type { LiveDeployment } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { markTime, sh, STORE, succeed } from './backups.ts';
 
 const CREATE = `create table orders (id serial primary key) partition by hash (id);

@@ -1,7 +1,7 @@
 import { expect } from '@jest/globals';
 import pg from 'pg';
+import type { LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import type { LiveDeployment } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { startWitness } from '../witness/witness.ts';
 import { listKept, markTime, sh, succeed } from './backups.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { until } from '../host/process.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { REDIS_PASSWORD, WORKERS_REDIS_CLI } from '../package/bastion.ts';
 import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { flipBit, sh, STORE, VOLUME } from './backups.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { itLong } from '../long.ts';
-import type { LiveDeployment } from '../operator.ts';
+import { itLong } from '../../long/options.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { describeRun, formatAt, sh, STORE, VOLUME } from './backups.ts';
 import { OFF_SITE_STORE, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
 

@@ -5,12 +5,12 @@ import { createBase } from '../../../src/modules/base/index.ts';
 import { createInventory } from '../../../src/modules/inventory/index.ts';
 import { openOwnWorker, type OwnWorker } from '../in-process.ts';
 import { describeFaults } from '../injected.ts';
-import { describeLong, isLong, itLong } from '../long.ts';
+import { describeLong, isLong, itLong } from '../../long/options.ts';
 import { runScript } from '../run-script.ts';
 import { describeClusterPorts } from './cluster-ports.ts';
-import { baseWith, inventoryModule, openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from './deployment.ts';
+import { baseWith, openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from './deployment.ts';
 import { describeDisks } from './disks.ts';
-import { BASE_FAULTS, BASE_FIXTURES, INVENTORY_FAULTS, INVENTORY_FIXTURES } from './faults.ts';
+import { INVENTORY_TABLE, BASE_TABLE } from './faults.ts';
 import { describePackages } from './packages.ts';
 
 // Each host adds a round of package installations, and only the long tests need four.
@@ -161,18 +161,12 @@ describe('deploy base on real hosts', () => {
     expect(await notPassing('inventory')).toEqual(['roles: fail']);
   });
 
-  describeFaults({
-    module: inventoryModule,
-    faults: INVENTORY_FAULTS,
-    fixtures: INVENTORY_FIXTURES,
+  describeFaults(INVENTORY_TABLE, {
     inCi: ['a host that refuses SSH'],
     open: () => ({ fleet: real.fleet, ask: () => real.status('inventory') }),
   });
 
-  describeFaults({
-    module: baseWith(),
-    faults: BASE_FAULTS,
-    fixtures: BASE_FIXTURES,
+  describeFaults(BASE_TABLE, {
     inCi: ['the firewall off', 'a full file system'],
     open: () => ({ fleet: real.fleet, ask: () => real.status('base') }),
   });

@@ -6,7 +6,7 @@ import type { Step } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { readBlock } from '../../docs/markdown.ts';
 import { until } from '../host/process.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { baseWith, TEST_PLATFORM, type BaseDeployment } from './deployment.ts';
 
 /** This host gets the firewall of each kind of node in turn. */

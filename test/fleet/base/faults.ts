@@ -1,5 +1,4 @@
-import type { Fixture } from '../checks-page.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
 
 const on = 'redis-01';
 
@@ -126,3 +125,17 @@ export const INVENTORY_FAULTS: readonly InjectedFault[] = [
 export const INVENTORY_FIXTURES: readonly Fixture[] = [
   { check: 'roles', test: 'test/modules/inventory/assess.test.ts', because: 'the worker reads it from servers.tsv' },
 ];
+
+export const INVENTORY_TABLE: FaultTable = {
+  module: 'inventory',
+  unusual: { roles: 'fail' },
+  faults: INVENTORY_FAULTS,
+  fixtures: INVENTORY_FIXTURES,
+};
+
+export const BASE_TABLE: FaultTable = {
+  module: 'base',
+  unusual: { clock: 'warn' },
+  faults: BASE_FAULTS,
+  fixtures: BASE_FIXTURES,
+};

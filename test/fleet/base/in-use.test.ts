@@ -1,7 +1,7 @@
 import { expect } from '@jest/globals';
 import { ensureContainerImage } from '../host/image.ts';
 import { fleetSettings } from '../host/settings.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { DOCKER_RUN, IMAGE, INSTALL_DOCKER, START_TIMES } from '../running/running-fleet.ts';
 import { openBaseDeployment } from './deployment.ts';
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { ensureContainerImage } from '../host/image.ts';
 import { must, run, until } from '../host/process.ts';
 import { fleetSettings } from '../host/settings.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { IMAGE, INSTALL_DOCKER } from '../running/running-fleet.ts';
 import { on } from '../volumes/volume.ts';
 import { openBaseDeployment, type BaseDeployment } from './deployment.ts';

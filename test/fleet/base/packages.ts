@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import type { BaseDeployment } from './deployment.ts';
 
 const HOST = 'haproxy-01';

@@ -10,7 +10,7 @@ import { ensureContainerImage } from '../host/image.ts';
 import { until } from '../host/process.ts';
 import { fleetSettings } from '../host/settings.ts';
 import { openInProcess, type InProcess } from '../in-process.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { IMAGE, INSTALL_DOCKER } from '../running/running-fleet.ts';
 import { OWN_ADDRESS, TEST_PLATFORM } from './deployment.ts';
 

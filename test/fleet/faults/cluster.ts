@@ -1,5 +1,5 @@
 import { Queue } from 'bullmq';
-import type { LiveDeployment } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import type { Application } from '../witness/record.ts';
@@ -42,8 +42,6 @@ export async function openCluster(target: Target): Promise<Cluster> {
   });
   const close = async () => {
     await monitor.close();
-    // An orderly shutdown would wait for the services.
-    for (const { name } of real.fleet.hosts) await real.fleet.kill(name);
     await real.close();
     for (const { volume } of nodes) await volume.close();
   };

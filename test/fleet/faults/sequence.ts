@@ -36,10 +36,15 @@ function shuffle<T>(items: readonly T[], random: Random): T[] {
   return items.flatMap(() => left.splice(random.integer(0, left.length - 1), 1));
 }
 
+/** The number of the shuffled deck of faults that a seed draws from: 0 for seeds 1 to 3, 1 for seeds 4 to 6. */
+export function findDeck(seed: number): number {
+  return Math.floor(((seed - 1) * INCIDENTS_PER_SEED) / FAULT_NAMES.length);
+}
+
 /** The incidents of a seed, from 1. Faults are dealt like cards, so seeds 1 to 3 have them all, and so do 4 to 6. */
 export function drawIncidents(seed: number): Incident[] {
   const dealt = (seed - 1) * INCIDENTS_PER_SEED;
-  const deck = shuffle(FAULT_NAMES, createRandom(Math.floor(dealt / FAULT_NAMES.length)));
+  const deck = shuffle(FAULT_NAMES, createRandom(findDeck(seed)));
   const random = createRandom(seed);
   return deck.splice(dealt % deck.length, INCIDENTS_PER_SEED).map((fault) => ({
     fault,

@@ -1,16 +1,20 @@
-import { afterAll, it } from '@jest/globals';
+import { afterAll, it, expect } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { withAdopted } from '../../../src/modules/contract/adopted.ts';
-import { describeLong } from '../long.ts';
+import { describeLong, readSeeds } from '../../long/options.ts';
 import { command } from '../operator.ts';
+import { takeTurns } from '../turns.ts';
 import { describeRecord, objectionsToPauses, summarizeRecord, type WitnessRecord } from '../witness/record.ts';
 import { startWitness } from '../witness/witness.ts';
 import { openCluster, type Cluster, type Node } from './cluster.ts';
 import { follow, offersRepair, recover, runCommand } from './commands.ts';
 import { FAULTS, isExpectedFor } from './faults.ts';
 import { awaitVerdict, createJudge, type Judge, type Verdict } from './judge.ts';
-import { drawIncidents, type FaultName, type Incident } from './sequence.ts';
-import { ADOPTED, DEPLOYED, type Target } from './targets.ts';
+import { drawIncidents, findDeck, type FaultName, type Incident } from './sequence.ts';
+import type { Target } from './targets.ts';
+import { listMade, rollWitnessed } from '../update/results.ts';
+import { listOldCode, offerUpdates } from '../update/offers.ts';
+import { DEBIAN } from '../host/settings.ts';
 
 /** A primary that is cut off takes writes until it notices: Redis' min-replicas-max-lag, and Patroni's ttl. */
 const UNREPLICATED_SECONDS = { before: 1, after: 20 };
@@ -113,33 +117,81 @@ async function runTrial(cluster: Cluster, incidents: readonly Incident[]): Promi
   if (judge.objections.length > 0) throw new Error([...judge.objections, '', ...judge.timeline].join('\n'));
 }
 
-/** A test for each sequence, by title. They share a cluster for as long as it ends up healthy. */
-export function testSequences(target: Target, sequences: Record<string, readonly Incident[]>): void {
+/** Returns the target's cluster to the tests of a file. They share a cluster for as long as it ends up healthy. */
+function shareCluster(target: Target): () => Promise<Cluster> {
   let cluster: Cluster | undefined;
 
   afterAll(() => cluster?.close());
 
+  return async () => {
+    if (cluster !== undefined && (await awaitVerdict(cluster)).state === 'healthy') return cluster;
+    await cluster?.close();
+    cluster = undefined;
+    cluster = await openCluster(target);
+    // Before this repair, not every proxy leads to the primary.
+    if (cluster.isAdopted && cluster.name === 'redis') await command(cluster.real, 'deploy redis');
+    // No node may leave until KeyBuzz has healed it once.
+    if (cluster.isAdopted && cluster.name === 'minio') await command(cluster.real, 'repair minio');
+    return cluster;
+  };
+}
+
+/** A test for each sequence, by title. */
+export function testSequences(
+  target: Target,
+  sequences: Record<string, readonly Incident[]>,
+  getCluster = shareCluster(target),
+): void {
   it.each(Object.entries(sequences))(
     'is judged as the witness finds it, and recovers without SSH: %s',
-    async (_, incidents) => {
-      if (cluster === undefined || (await awaitVerdict(cluster)).state !== 'healthy') {
-        await cluster?.close();
-        cluster = undefined;
-        cluster = await openCluster(target);
-        // Before this repair, not every proxy leads to the primary.
-        if (cluster.isAdopted && cluster.name === 'redis') await command(cluster.real, 'deploy redis');
-      }
-      await runTrial(cluster, incidents);
-    },
+    async (_, incidents) => runTrial(await getCluster(), incidents),
     TIMEOUT_MS,
   );
 }
 
-/** The long tests of a service. KEYBUZZ_FAULT_SEEDS=7,8 chooses other seeds. */
-export function describeSeeds(name: Target['name'], adoptedSeeds: readonly number[]): void {
-  const chosen = process.env.KEYBUZZ_FAULT_SEEDS?.split(',').map(Number);
-  const draw = (seeds: readonly number[]) =>
-    Object.fromEntries((chosen ?? seeds).map((seed) => [`seed ${seed}`, drawIncidents(seed)]));
-  describeLong(`deployed ${name}`, () => testSequences(DEPLOYED[name], draw([1, 2, 3, 4, 5])));
-  describeLong(`adopted ${name}`, () => testSequences(ADOPTED[name], draw(adoptedSeeds)));
+/** Restarts or updates a module while the witness writes, and expects this change once on each node. */
+async function expectOnEachNode({ real, name, isAdopted, monitor }: Cluster, verb: string, ending: string) {
+  // After any failover, the running fleet's PgBouncer waits 15 s before it reconnects.
+  const pauseSecondsMax = isAdopted && name === 'postgresql' ? 20 : 10;
+  await monitor.pause();
+  const run = await rollWitnessed(real, name, `${verb} ${name}`, pauseSecondsMax).finally(() => monitor.resume());
+  const made = listMade(run);
+  expect(made.filter((change) => change.endsWith(ending))).toHaveLength(3);
+  expect(made.filter((change) => change.startsWith('primary'))).toHaveLength(name === 'postgresql' ? 1 : 0);
+}
+
+/** Packages of a deployed service for which the update finds newer versions. MinIO is not a package. */
+const PACKAGES = ['postgresql-17', 'patroni', 'rabbitmq-server', 'mariadb-server', 'galera-4', DEBIAN.openssl];
+
+/** A rolling restart and a rolling update. test/fleet/update has these tests for Redis. */
+function describeRolling(getCluster: () => Promise<Cluster>, itInTurn: ReturnType<typeof takeTurns>): void {
+  itInTurn('loses no write while each node is restarted once', async () => {
+    const cluster = await getCluster();
+    await expectOnEachNode(cluster, 'restart', `service ${cluster.service} restart`);
+  });
+
+  itInTurn('loses no write while an update installs packages and reboots each node once', async () => {
+    const cluster = await getCluster();
+    const { real, nodes, servers } = cluster;
+    await offerUpdates(real.fleet, Object.keys(servers), PACKAGES);
+    for (const { sh } of nodes) await sh('touch /run/reboot-required');
+    await expectOnEachNode(cluster, 'update', 'rebooted');
+    for (const { sh, host } of nodes) {
+      const installed = await sh(String.raw`dpkg-query -W | grep -P '^(${PACKAGES.join('|')})(:amd64)?\t.'`);
+      expect(installed.split('\n').filter((line) => !line.endsWith('+t1'))).toEqual([]);
+      expect(await listOldCode(real.fleet, host)).toEqual([]);
+    }
+  });
+}
+
+/** The long tests of a service: a rolling change, then the incidents of this run's seeds. */
+export function describeSeeds(target: Target): void {
+  const layout = target.adoptedData === undefined ? 'deployed' : 'adopted';
+  const seeds = readSeeds(1, 3);
+  describeLong(`${layout} ${target.name}`, () => {
+    const getCluster = shareCluster(target);
+    // Both layouts have seeds from the same deck, so they agree on whose turn it is.
+    if (target.name !== 'redis') describeRolling(getCluster, takeTurns(layout, seeds.map(findDeck)));
+    testSequences(target, Object.fromEntries(seeds.map((seed) => [`seed ${seed}`, drawIncidents(seed)])), getCluster);
+  });
 }

@@ -6,9 +6,10 @@ import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import * as galera from '../mariadb/cluster.ts';
 import * as storage from '../minio/cluster.ts';
-import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import { command } from '../operator.ts';
 import * as patroni from '../postgresql/cluster.ts';
 import * as queues from '../rabbitmq/cluster.ts';
 import * as sentinel from '../redis/moves.ts';
@@ -42,46 +43,49 @@ async function mustRun(real: LiveDeployment, text: string): Promise<void> {
   expect(describeOutcome(await command(real, text))).toMatch(/^ok/);
 }
 
-function deployed(target: Omit<Target, 'open'>, openHosts: () => Promise<LiveDeployment>): Target {
+/** The cached disks have their data on the root disk. These nodes need it on a volume, so they are deployed anew. */
+function deployed(target: Omit<Target, 'open'>): Target {
   return {
     ...target,
     async open() {
-      const real = await openHosts();
+      const real = await openLiveDeployment({ empty: [target.name], platform: galera.SMALL_CACHE });
       return { real, build: () => mustRun(real, `deploy ${target.name}`) };
     },
   };
 }
 
-const REDIS = deployed(
-  { name: 'redis', module: redis, servers: sentinel.SERVERS, service: 'redis-server.service', isAsynchronous: true },
-  () => openLiveDeployment(sentinel.HOSTS),
-);
+const REDIS = deployed({
+  name: 'redis',
+  module: redis,
+  servers: sentinel.SERVERS,
+  service: 'redis-server.service',
+  isAsynchronous: true,
+});
 
-const POSTGRESQL = deployed(
-  { name: 'postgresql', module: postgresql, servers: patroni.SERVERS, service: 'patroni.service' },
-  patroni.openPostgresql,
-);
+const POSTGRESQL = deployed({
+  name: 'postgresql',
+  module: postgresql,
+  servers: patroni.SERVERS,
+  service: 'patroni.service',
+});
 
-const RABBITMQ = deployed(
-  {
-    name: 'rabbitmq',
-    module: rabbitmq,
-    servers: queues.SERVERS,
-    service: 'rabbitmq-server.service',
-    preparation: `echo DefaultEnvironment=${queues.SHARED_CORES} >>/etc/systemd/system.conf`,
-  },
-  queues.openRabbitmq,
-);
+const RABBITMQ = deployed({
+  name: 'rabbitmq',
+  module: rabbitmq,
+  servers: queues.SERVERS,
+  service: 'rabbitmq-server.service',
+  preparation: queues.SHARE_CORES,
+});
 
-const MARIADB = deployed(
-  { name: 'mariadb', module: mariadb, servers: galera.SERVERS, service: 'mariadb.service' },
-  () => galera.openMariadb({ platform: galera.SMALL_CACHE }),
-);
+const MARIADB = deployed({ name: 'mariadb', module: mariadb, servers: galera.SERVERS, service: 'mariadb.service' });
 
-const MINIO = deployed(
-  { name: 'minio', module: minio, servers: storage.SERVERS, service: storage.UNIT, preparation: storage.ADD_NAMES },
-  storage.openMinio,
-);
+const MINIO = deployed({
+  name: 'minio',
+  module: minio,
+  servers: storage.SERVERS,
+  service: storage.UNIT,
+  preparation: storage.ADD_NAMES,
+});
 
 export const DEPLOYED = { redis: REDIS, postgresql: POSTGRESQL, rabbitmq: RABBITMQ, mariadb: MARIADB, minio: MINIO };
 
@@ -114,12 +118,12 @@ export const ADOPTED = {
   ),
   postgresql: adopted(
     { ...POSTGRESQL, service: 'patroni', adoptedData: ['postgres/data', 'postgres/raft'], isAsynchronous: true },
-    theirPostgresql.openHosts,
+    () => openRunningFleet(theirPostgresql.HOSTS, theirPostgresql.IMPORTS),
     (real) => theirPostgresql.startPostgresql(real, theirPostgresql.CONTAINERS),
   ),
   rabbitmq: adopted(
     { ...RABBITMQ, service: 'rabbitmq', adoptedData: ['rabbitmq/data'] },
-    theirRabbitmq.openHosts,
+    () => openRunningFleet(theirRabbitmq.HOSTS, theirRabbitmq.IMPORTS),
     async (real) => {
       await theirRabbitmq.startRabbitmq(real);
       await theirRabbitmq.correctProxies(real);
@@ -133,8 +137,15 @@ export const ADOPTED = {
       await theirMariadb.stopBootstrapping(real);
     },
   ),
-  minio: adopted({ ...MINIO, service: 'storage', adoptedData: ['minio/data'] }, theirMinio.openHosts, async (real) => {
-    await real.sh(storage.PROBE_HOST, storage.ADD_NAMES);
-    await Promise.all(storage.servers.map((host) => real.sh(host, `${theirMinio.RUN_CONTAINER}\n${theirMinio.WAIT}`)));
-  }),
+  minio: adopted(
+    { ...MINIO, service: 'storage', adoptedData: ['minio/data'] },
+    () => openRunningFleet(storage.servers, theirMinio.IMPORTS),
+    async (real) => {
+      await theirMinio.installMinio(real);
+      await real.sh(storage.PROBE_HOST, storage.ADD_NAMES);
+      await Promise.all(
+        storage.servers.map((host) => real.sh(host, `${theirMinio.RUN_CONTAINER}\n${theirMinio.WAIT}`)),
+      );
+    },
+  ),
 };

@@ -22,6 +22,8 @@ export interface OpenFleetOptions {
   readonly hosts?: readonly string[];
   /** Every host gets a fresh disk. */
   readonly isFresh?: boolean;
+  /** With `isFresh`: the hosts that get a copy of a saved disk, with the directory of that disk. */
+  readonly disks?: Readonly<Record<string, string>>;
   readonly progress?: Progress;
 }
 
@@ -75,11 +77,9 @@ export async function openFleet(options: OpenFleetOptions = {}): Promise<Fleet> 
   const hosts = chooseHosts({ hosts: options.hosts ?? defaultHosts });
   const wasThere = hasNamespace(settings.name);
   const missing = hosts.filter((host) => !areUp(settings, [host]));
-  if (isFresh) await removeHosts(settings, missing);
-  if (missing.length > 0) await bringUp(settings, missing, progress);
-  if (isFresh) {
-    await Promise.all(hosts.filter((host) => !missing.includes(host)).map((host) => resetHost(settings, host)));
-  }
+  const starting = isFresh ? hosts : missing;
+  if (isFresh) await removeHosts(settings, hosts);
+  if (starting.length > 0) await bringUp(settings, starting, progress, options.disks);
   await requireIsolation(settings.name);
 
   const undo = new Map<string, () => Promise<void>>();

@@ -2,6 +2,8 @@
 # Runs one host of the fleet.
 #   host.sh run FLEET HOST ADDRESS DIR BASE REPO   supervises the host until it is off or killed; a reboot boots it again
 #   host.sh clear FLEET HOST                       ends whatever a crashed supervisor of it left running
+#   host.sh join FLEET PID                         moves a process of the tests into the fleet's control group
+#   host.sh close FLEET                            prints the fleet's CPU time in microseconds, and ends those processes
 # Started in a mount namespace of its own (unshare --mount --propagation private): the overlay, the control group tree
 # and the host's network namespace are seen only here and vanish with this process, so a crash leaves nothing mounted.
 set -euo pipefail
@@ -95,13 +97,28 @@ clear_host() {
   return 1
 }
 
+join_fleet() {
+  mount_cgroups
+  mkdir -p "/sys/fs/cgroup/$1/tests"
+  echo "$2" >"/sys/fs/cgroup/$1/tests/cgroup.procs"
+}
+
+# The fleet's group also counts the time of the hosts that have ended.
+close_fleet() {
+  mount_cgroups
+  sed -n 's/^usage_usec //p' "/sys/fs/cgroup/$1/cpu.stat" 2>/dev/null || true
+  clear_host "$1" tests
+}
+
 main() {
   local verb=$1
   shift
   case $verb in
     run) run "$@" ;;
     clear) clear_host "$@" ;;
-    *) echo "host.sh: '$verb' is neither run nor clear" >&2 && return 2 ;;
+    join) join_fleet "$@" ;;
+    close) close_fleet "$@" ;;
+    *) echo "host.sh: '$verb' is not one of run, clear, join and close" >&2 && return 2 ;;
   esac
 }
 

@@ -72,6 +72,18 @@ export async function clearHost(settings: FleetSettings, host: string): Promise<
   await until(`${host}: end of its supervisor`, 20_000, () => supervisorPid(settings, host) === undefined || undefined);
 }
 
+/** Wraps argv so that it runs in the fleet's control group, beside the hosts. {@link closeGroup} must follow. */
+export function inGroup(settings: FleetSettings, argv: readonly string[]): string[] {
+  const enter = 'unshare --mount --propagation private "$1" join "$2" $$ && shift 2 && exec "$@"';
+  return ['sh', '-c', enter, 'sh', script, settings.name, ...argv];
+}
+
+/** Kills what {@link inGroup} has started. Returns the CPU time that it and the fleet's hosts have used, in seconds. */
+export async function closeGroup(settings: FleetSettings): Promise<number> {
+  const microseconds = await must(['unshare', '--mount', '--propagation', 'private', script, 'close', settings.name]);
+  return Math.round(Number(microseconds) / 1e6);
+}
+
 /** Starts a host (its disk must exist) without waiting for the boot. Does nothing if it is running. */
 export async function startHost(settings: FleetSettings, host: FleetHost): Promise<void> {
   if (supervisorPid(settings, host.name) !== undefined) return;
@@ -101,9 +113,9 @@ export async function startHost(settings: FleetSettings, host: FleetHost): Promi
 }
 
 /** Waits until systemd has booted without failed units; the error names those that failed. */
-export async function waitBooted(settings: FleetSettings, host: string, timeoutMs = 120_000): Promise<void> {
+export async function waitBooted(settings: FleetSettings, host: string, { mayBeDegraded = false } = {}): Promise<void> {
   const console = join(hostDir(settings, host), 'console.log');
-  const state = await until(`${host}: boot (see ${console})`, timeoutMs, async () => {
+  const state = await until(`${host}: boot (see ${console})`, 120_000, async () => {
     if (supervisorPid(settings, host) === undefined) {
       throw new Error(`${host}: ended while booting; its console: ${readText(console).slice(-1500)}`);
     }
@@ -112,7 +124,7 @@ export async function waitBooted(settings: FleetSettings, host: string, timeoutM
     const answer = (await execInside(settings, host, 'systemctl is-system-running --wait')).stdout.trim();
     return answer === 'running' || answer === 'degraded' ? answer : undefined;
   });
-  if (state === 'degraded') {
+  if (state === 'degraded' && !mayBeDegraded) {
     const failed = await execInside(settings, host, 'systemctl --failed --no-legend --plain');
     throw new Error(`${host}: booted, but degraded: ${failed.stdout.trim()}`);
   }

@@ -28,21 +28,29 @@ function writeFile(file: string, text: string, mode = 0o644): void {
 
 /**
  * Prepares a host's disk on top of the image: host name, machine ID, its own SSH host key (kept for its lifetime), the
- * fleet's key for root, and /etc/hosts with the whole inventory. Also records the image that the disk is based on. An
- * existing disk isn't changed.
+ * fleet's key for root, and /etc/hosts with the whole inventory. Also records the image that the disk is based on. With
+ * `saved`, the disk starts as a copy of that saved disk. An existing disk isn't changed.
  */
-export async function ensureDisk(settings: FleetSettings, host: FleetHost, image: Image): Promise<void> {
+export async function ensureDisk(
+  settings: FleetSettings,
+  host: FleetHost,
+  image: Image,
+  saved?: string,
+): Promise<void> {
   const dir = hostDir(settings, host.name);
   const keyFile = join(dir, 'ssh_host_ed25519_key');
   await ensureKey(keyFile, `root@${host.name}`);
   writeFile(join(dir, 'host.json'), `${JSON.stringify(host)}\n`);
   const upper = join(dir, 'upper');
   if (existsSync(join(upper, 'etc', 'hostname'))) return;
+  // A further lower layer would spare the copy, but a directory of a lower layer can't be renamed.
+  if (saved !== undefined) await must(['cp', '-aT', saved, upper]);
   for (const part of ['merged', 'work', 'upper', 'upper/etc/ssh']) mkdirSync(join(dir, part), { recursive: true });
   mkdirSync(join(upper, 'root', '.ssh'), { recursive: true, mode: 0o700 });
   const names = allHosts().map(({ name, address }) => `${address} ${name}\n`);
   writeFile(join(dir, 'image.json'), `${JSON.stringify(image)}\n`);
-  writeFile(join(upper, 'etc/hosts'), `127.0.0.1 localhost\n::1 localhost ip6-localhost\n${names.join('')}`);
+  if (saved === undefined)
+    writeFile(join(upper, 'etc/hosts'), `127.0.0.1 localhost\n::1 localhost ip6-localhost\n${names.join('')}`);
   writeFile(join(upper, 'etc/machine-id'), `${randomUUID().replaceAll('-', '')}\n`, 0o444);
   writeFile(join(upper, 'etc/ssh/ssh_host_ed25519_key'), readFileSync(keyFile, 'utf8'), 0o600);
   writeFile(join(upper, 'etc/ssh/ssh_host_ed25519_key.pub'), readFileSync(`${keyFile}.pub`, 'utf8'));

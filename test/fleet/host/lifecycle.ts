@@ -1,12 +1,11 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { clearHost, execInside, startHost, stopHost, supervisorPid, waitBooted } from './host.ts';
+import { clearHost, execInside, startHost, supervisorPid, waitBooted } from './host.ts';
 import { ensureImage } from './image.ts';
-import { raiseInotify, restoreInotify } from './inotify.ts';
 import type { FleetHost } from './inventory.ts';
 import { ensureDisk, ensureFleetKey, hostDir, writeKnownHosts } from './keys.ts';
 import { withLock } from './lock.ts';
-import { ensureRequirements } from './needs.ts';
+import { ensureRequirements, raiseInotify, restoreInotify } from './needs.ts';
 import { ensureNamespace, hasNamespace, removeNamespace } from './network.ts';
 import type { FleetSettings } from './settings.ts';
 
@@ -63,9 +62,15 @@ export async function resetHost(settings: FleetSettings, host: FleetHost): Promi
 
 /**
  * Starts these hosts and everything they need. Running hosts aren't touched; what a crash left behind is cleaned up
- * first. Resolves when systemd in each reports `running`.
+ * first. Resolves when systemd in each reports `running`. The hosts in `disks` get a copy of that saved disk. Their
+ * units may fail, because their cluster is down.
  */
-export async function bringUp(settings: FleetSettings, hosts: readonly FleetHost[], progress: Progress): Promise<void> {
+export async function bringUp(
+  settings: FleetSettings,
+  hosts: readonly FleetHost[],
+  progress: Progress,
+  disks: Readonly<Record<string, string>> = {},
+): Promise<void> {
   await ensureRequirements();
   const image = await ensureImage(settings, progress);
   await withLock(lockFile(settings), async () => {
@@ -74,13 +79,13 @@ export async function bringUp(settings: FleetSettings, hosts: readonly FleetHost
     const names = [...hosts, ...knownHosts(settings)].map(({ name }) => name);
     await ensureNamespace(settings.name, names.includes('install-01'));
     await ensureFleetKey(settings);
-    await Promise.all(hosts.map((host) => ensureDisk(settings, host, image)));
+    await Promise.all(hosts.map((host) => ensureDisk(settings, host, image, disks[host.name])));
     writeKnownHosts(settings, knownHosts(settings));
     await Promise.all(hosts.map((host) => startHost(settings, host)));
     let up = 0;
     progress(`boot: 0/${hosts.length} hosts up`);
     const boots = hosts.map(async (host) => {
-      await waitBooted(settings, host.name);
+      await waitBooted(settings, host.name, { mayBeDegraded: host.name in disks });
       up += 1;
       progress(`boot: ${up}/${hosts.length} hosts up`);
     });
@@ -88,18 +93,18 @@ export async function bringUp(settings: FleetSettings, hosts: readonly FleetHost
   });
 }
 
-/** Stops hosts and deletes their disks. Idempotent; also cleans up after a failed start. */
+/** Kills hosts and deletes their disks. Idempotent; also cleans up after a failed start. */
 export async function removeHosts(settings: FleetSettings, hosts: readonly FleetHost[]): Promise<void> {
   await all(
     hosts.map(async ({ name }) => {
-      await stopHost(settings, name);
+      await clearHost(settings, name);
       rmSync(hostDir(settings, name), { recursive: true, force: true });
     }),
   );
 }
 
 /**
- * Shuts down the whole fleet and removes its namespace and disks. After the last fleet, the machine's inotify limit is
+ * Kills the whole fleet and removes its namespace and disks. After the last fleet, the machine's inotify limit is
  * restored.
  */
 export async function takeDown(settings: FleetSettings, progress: Progress): Promise<void> {

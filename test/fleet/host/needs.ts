@@ -1,5 +1,9 @@
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { installForFleet } from '../../helpers/conda.ts';
+import { ensureContainerImage } from './image.ts';
 import { must } from './process.ts';
+import { fleetSettings, type FleetSettings } from './settings.ts';
 
 /** Programs and files that the fleet needs on this machine, with their Debian packages. */
 const REQUIREMENTS: Readonly<Record<string, string>> = {
@@ -34,4 +38,30 @@ export async function ensureRequirements(): Promise<void> {
     'install',
     ...missing,
   ]);
+}
+
+/** Downloads and builds what the tests on booted hosts need, unless it is cached. The tests have no route out. */
+export async function prepareMachine(progress: (text: string) => void): Promise<void> {
+  await ensureRequirements();
+  await Promise.all([ensureContainerImage(fleetSettings()), installForFleet(progress)]);
+}
+
+const INOTIFY_LIMIT = '/proc/sys/fs/inotify/max_user_instances';
+const INOTIFY_WANTED = 8192; // a host uses about 10; Debian's default of 128 is enough for 12 hosts
+
+/** Raises the machine's limit of inotify instances for many systemds, and saves the old value (idempotent). */
+export function raiseInotify(INOTIFY_LIMITs: FleetSettings): void {
+  const savedFile = join(INOTIFY_LIMITs.stateRoot, 'inotify-before');
+  const now = readFileSync(INOTIFY_LIMIT, 'utf8').trim();
+  if (Number(now) >= INOTIFY_WANTED) return;
+  if (!existsSync(savedFile)) writeFileSync(savedFile, now);
+  writeFileSync(INOTIFY_LIMIT, String(INOTIFY_WANTED));
+}
+
+/** Restores the limit; called when the machine's last fleet is down. */
+export function restoreInotify(INOTIFY_LIMITs: FleetSettings): void {
+  const savedFile = join(INOTIFY_LIMITs.stateRoot, 'inotify-before');
+  if (!existsSync(savedFile)) return;
+  writeFileSync(INOTIFY_LIMIT, readFileSync(savedFile, 'utf8'));
+  rmSync(savedFile);
 }

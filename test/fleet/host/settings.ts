@@ -36,8 +36,8 @@ export interface FleetSettings {
 }
 
 /**
- * Settings from the environment: KEYBUZZ_FLEET_NAME (default keybuzz-fleet), KEYBUZZ_FLEET_CACHE
- * (default /var/cache/keybuzz-fleet), KEYBUZZ_FLEET_MIRROR (default Debian's).
+ * Settings from the environment: KEYBUZZ_FLEET_NAME (default keybuzz-fleet) and
+ * KEYBUZZ_FLEET_MIRROR (default Debian's).
  */
 export function fleetSettings(environment: NodeJS.ProcessEnv = process.env): FleetSettings {
   const name = environment.KEYBUZZ_FLEET_NAME ?? 'keybuzz-fleet';
@@ -50,7 +50,7 @@ export function fleetSettings(environment: NodeJS.ProcessEnv = process.env): Fle
     name,
     stateRoot,
     dir,
-    cacheDir: environment.KEYBUZZ_FLEET_CACHE ?? '/var/cache/keybuzz-fleet',
+    cacheDir: '/var/cache/keybuzz-fleet',
     mirror: environment.KEYBUZZ_FLEET_MIRROR ?? 'http://deb.debian.org/debian',
     sshKeyFile: join(dir, 'ssh', 'id_ed25519'),
     knownHostsFile: join(dir, 'ssh', 'known_hosts'),

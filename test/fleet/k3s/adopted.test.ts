@@ -2,12 +2,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { describeLong } from '../long.ts';
-import { command, runFailover, type LiveDeployment } from '../operator.ts';
+import { describeLong } from '../../long/options.ts';
+import { command, runFailover } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { quoted } from '../shell.ts';
-import { MASTERS, NODES, openK3s, UNITS } from './cluster.ts';
+import { MASTERS, NODES, UNITS } from './cluster.ts';
 
 const HEALTHY = 'ok: 10 pass, 1 warn';
 const PROGRAM = readFileSync(join(import.meta.dirname, '../host/artifacts/fake-k3s'), 'utf8');
@@ -40,7 +41,7 @@ describeLong('a K3s that someone else installed', () => {
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openK3s();
+    real = await openLiveDeployment({ empty: ['k3s'] });
   });
 
   afterAll(async () => {

@@ -3,26 +3,27 @@ import { loadInventory } from '../../../src/inventory/index.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
-import { itLong } from '../long.ts';
-import { runStatus, command, runFailover, resume, type FailoverResult, type LiveDeployment } from '../operator.ts';
+import { itLong } from '../../long/options.ts';
+import { runStatus, command, runFailover, resume, type FailoverResult } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { runScript } from '../run-script.ts';
 import { listMade, roll } from '../update/results.ts';
 import { planSteps } from '../../modules/operations.ts';
-import { CANARIES, kubectl, MASTERS, NODES, openK3s, UNITS, WORKERS } from './cluster.ts';
-import { FAULTS, FIXTURES } from './faults.ts';
+import { CANARIES, kubectl, MASTERS, NODES, UNITS, WORKERS, IS_FAKE } from './cluster.ts';
+import { K3S_TABLE } from './faults.ts';
 
 const HEALTHY = 'ok: 10 pass, 1 warn';
 
-const WHAT = process.env.KEYBUZZ_REAL_ARTIFACTS === undefined ? 'fake-k3s' : 'K3s itself';
+const WHAT = IS_FAKE ? 'fake-k3s' : 'K3s itself';
 
 describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, () => {
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openK3s();
+    real = await openLiveDeployment({ empty: ['k3s'] });
   });
 
   afterAll(async () => {
@@ -194,11 +195,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     expect(await kubectl(real, 'get --raw /api/v1/nodes')).not.toMatch(/"unschedulable": ?true/);
   });
 
-  describeFaults({
-    module: k3s,
-    faults: FAULTS,
-    fixtures: FIXTURES,
-    note: 'Tested with fake-k3s in place of K3s (docs/testing.md).',
+  describeFaults(K3S_TABLE, {
     open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'k3s') }),
   });
 

@@ -1,5 +1,4 @@
-import type { Fixture } from '../checks-page.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
 
 const API = 'k3s kubectl';
 const NODES = '/api/v1/nodes/k8s-worker-02';
@@ -60,3 +59,11 @@ const test = 'test/modules/k3s/assess.test.ts';
 export const FIXTURES: readonly Fixture[] = [
   { check: 'ingress', test, because: 'an outage of the ingress alone can only be simulated' },
 ];
+
+export const K3S_TABLE: FaultTable = {
+  module: 'k3s',
+  note: 'Tested with fake-k3s in place of K3s (docs/testing.md).',
+  unusual: { 'cluster-ports': 'warn' },
+  faults: FAULTS,
+  fixtures: FIXTURES,
+};

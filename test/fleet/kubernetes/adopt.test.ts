@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { keyIn, readable } from '../../helpers/slack/messages.ts';
 import { openApps, type AppsDeployment } from '../apps/cluster.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { shell } from '../shell.ts';
 
 /** Gives the scheduler's kubeconfig a certificate for 5 more days and some hours. */

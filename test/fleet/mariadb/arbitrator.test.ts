@@ -1,18 +1,18 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, runFailover, type LiveDeployment } from '../operator.ts';
+import { command, runFailover } from '../operator.ts';
 import { START_GARBD } from './arbitrator.ts';
 import { onHost } from './by-hand.ts';
-import { HEALTHY, openMariadb, PROBE_HOST, readStatus, untilHealthy } from './cluster.ts';
+import { HEALTHY, PROBE_HOST, readStatus, untilHealthy } from './cluster.ts';
 
 describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openMariadb({ platform: 'mariadb: { otherNodes: [10.0.0.250] }' });
-    expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+    real = await openLiveDeployment({ deployed: ['mariadb'], platform: 'mariadb: { otherNodes: [10.0.0.250] }' });
     await onHost(real, PROBE_HOST, START_GARBD);
     await until('an arbitrator with index 0', 120_000, async () => {
       return (await readStatus(real, 'wsrep_local_index')).sort().join() === '1,2,3' || undefined;

@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, runFailover, type LiveDeployment } from '../operator.ts';
+import { command, runFailover } from '../operator.ts';
 import { installGaleraByHand, onHost } from './by-hand.ts';
-import { askRoot, findChosen, HEALTHY, openMariadb, servers, readStatus } from './cluster.ts';
+import { askRoot, findChosen, HEALTHY, servers, readStatus } from './cluster.ts';
 
 describe('mariadb that somebody else installed, its credentials imported', () => {
   let real: LiveDeployment;
@@ -11,7 +12,7 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
   const on = (host: string, shell: string) => onHost(real, host, shell);
 
   beforeAll(async () => {
-    real = await openMariadb();
+    real = await openLiveDeployment({ empty: ['mariadb'] });
     await installGaleraByHand(real);
   });
 

@@ -1,4 +1,4 @@
-import type { RealDeployment } from '../deployment.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { CANARIES, SERVERS, servers, type Server } from './cluster.ts';
 
 /** The platform's later native layout; only the applications' user and database are shared. */
@@ -27,14 +27,14 @@ function serverByHand(host: Server): string {
 }
 
 /** Runs shell on a host. Throws its output when it fails. */
-export async function onHost(real: RealDeployment, host: string, shell: string): Promise<string> {
+export async function onHost(real: LiveDeployment, host: string, shell: string): Promise<string> {
   const { exitCode, stdout, stderr } = await real.fleet.exec(host, shell);
   if (exitCode !== 0) throw new Error(`${host}: exit ${exitCode}: ${stdout}${stderr}`);
   return stdout;
 }
 
 /** A Galera cluster as somebody else installs it, with the applications' database and user. */
-export async function installGaleraByHand(real: RealDeployment): Promise<void> {
+export async function installGaleraByHand(real: LiveDeployment): Promise<void> {
   await Promise.all(servers.map((host) => onHost(real, host, serverByHand(host))));
   await onHost(real, 'maria-01', 'galera_new_cluster');
   const user = `create database erpnext; grant all on erpnext.* to erpnext@'%' identified by '${CANARIES.APP_PASSWORD}'`;

@@ -1,8 +1,7 @@
 import type { RunState } from '../../../src/jobs/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
-import type { RealOptions } from '../deployment.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
 export type Server = keyof typeof SERVERS;
@@ -22,15 +21,6 @@ export const CANARIES = { APP_PASSWORD: 'canaryErpnextPassword0123456789abcdef' 
 
 /** For platform.yaml: after a crash, Galera scans all of its cache. */
 export const SMALL_CACHE = 'mariadb: { gcache: 128M }';
-
-/** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openMariadb(options: RealOptions = {}, moreHosts: string[] = []): Promise<LiveDeployment> {
-  const lines = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
-  return openLiveDeployment([...servers, PROBE_HOST, ...moreHosts], {
-    ...options,
-    credentials: { 'mariadb.env': lines.join('') },
-  });
-}
 
 /** Runs SQL over the network, as applications do. Throws the client's error. */
 export async function ask(

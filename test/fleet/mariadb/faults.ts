@@ -1,5 +1,4 @@
-import type { Fixture } from '../checks-page.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
 import { CANARIES, SERVERS, type Server } from './cluster.ts';
 
 const sql = (statement: string): string => `mariadb -e "${statement}"`;
@@ -191,3 +190,10 @@ export const FIXTURES: readonly Fixture[] = [
   { check: 'bootstrap', test: 'test/fleet/mariadb/mariadb.test.ts', because: "a crash of all nodes can't be undone" },
   { check: 'connections', test: 'test/fleet/mariadb/incidents.test.ts', because: 'it is one of the incidents' },
 ];
+
+export const MARIADB_TABLE: FaultTable = {
+  module: 'mariadb',
+  unusual: { 'cluster-ports': 'warn' },
+  faults: FAULTS,
+  fixtures: FIXTURES,
+};

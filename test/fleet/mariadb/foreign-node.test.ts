@@ -2,10 +2,11 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { loadInventory, parsePlatform, type Inventory } from '../../../src/inventory/index.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { openOwnWorker } from '../in-process.ts';
-import { command, type LiveDeployment } from '../operator.ts';
+import { command } from '../operator.ts';
 import { onHost } from './by-hand.ts';
-import { askRoot, HEALTHY, openMariadb, readStatus, SERVERS, servers, SMALL_CACHE, untilHealthy } from './cluster.ts';
+import { askRoot, HEALTHY, readStatus, SERVERS, servers, untilHealthy } from './cluster.ts';
 import { installForeignNode, joinAsForeignNode } from './foreign-node.ts';
 
 const FOREIGN = 'mail-mx-01';
@@ -18,9 +19,8 @@ describe('a deployed Galera without base, and a MariaDB on another host', () => 
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openMariadb({ platform: SMALL_CACHE }, [FOREIGN, SPARE]);
-    const [deployed] = await Promise.all([command(real, 'deploy mariadb'), installForeignNode(real, FOREIGN)]);
-    expect(describeOutcome(deployed)).toBe(HEALTHY);
+    real = await openLiveDeployment({ deployed: ['mariadb'], hosts: [FOREIGN, SPARE] });
+    await installForeignNode(real, FOREIGN);
   });
 
   afterAll(async () => {

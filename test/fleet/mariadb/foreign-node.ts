@@ -1,5 +1,5 @@
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
-import type { RealDeployment } from '../deployment.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { onHost } from './by-hand.ts';
 import { SERVERS } from './cluster.ts';
 
@@ -28,12 +28,12 @@ ${SETTINGS}
 END`;
 
 /** Installs Debian's MariaDB on a host outside the cluster, set up to join the cluster. It is left stopped. */
-export async function installForeignNode(real: RealDeployment, host: string): Promise<void> {
+export async function installForeignNode(real: LiveDeployment, host: string): Promise<void> {
   await onHost(real, host, INSTALL);
 }
 
 /** Starts that MariaDB. Resolves to `joined` once it has the cluster's data, or to `refused` once it has given up. */
-export async function joinAsForeignNode(real: RealDeployment, host: string): Promise<string> {
+export async function joinAsForeignNode(real: LiveDeployment, host: string): Promise<string> {
   const shell = `if systemctl start mariadb; then
       mariadb -e 'use ${DEFAULT_PLATFORM.mariadb.database}' && echo joined
     else

@@ -3,14 +3,14 @@ import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { findMessages, messageWith, readable } from '../../helpers/slack/messages.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { describeLong } from '../long.ts';
-import { approveAll, command, type LiveDeployment } from '../operator.ts';
+import { describeLong } from '../../long/options.ts';
+import { approveAll, command } from '../operator.ts';
 import { powerOn } from '../power.ts';
-import { openProxysql } from '../proxysql/cluster.ts';
 import { expectRoomRequired, on } from '../volumes/volume.ts';
 import { START_GARBD } from './arbitrator.ts';
-import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, SERVERS, servers, SMALL_CACHE } from './cluster.ts';
+import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, SERVERS, servers } from './cluster.ts';
 import { holdSessions, STALLED } from './faults.ts';
 import { ALL_DOWN, damage, expectRefusal, expectVerdict, failPower, repair, withWitness } from './incidents.ts';
 
@@ -35,8 +35,7 @@ describeLong('incidents of MariaDB', () => {
   const countRows = (value: string) => everywhere(`select count(*) from erpnext.kept where host = '${value}'`);
 
   beforeAll(async () => {
-    real = await openProxysql({ platform: SMALL_CACHE });
-    expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+    real = await openLiveDeployment({ deployed: ['mariadb'], empty: ['proxysql'] });
     await ask(real, 'maria-01', 'create table kept (id int primary key auto_increment, host varchar(20))');
     await write('first');
   });

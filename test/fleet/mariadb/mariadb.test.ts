@@ -2,12 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
-import { isLong, itLong } from '../long.ts';
-import { command, interrupt, runFailover, resume, type LiveDeployment } from '../operator.ts';
+import { isLong, itLong } from '../../long/options.ts';
+import { command, interrupt, runFailover, resume } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
-import { openProxysql } from '../proxysql/cluster.ts';
 import { describeProxysql } from '../proxysql/suite.ts';
 import {
   readAnswers,
@@ -21,7 +21,7 @@ import {
   readStatus,
   untilHealthy,
 } from './cluster.ts';
-import { FAULTS, FIXTURES, LAGGING } from './faults.ts';
+import { LAGGING, MARIADB_TABLE } from './faults.ts';
 import { installForeignNode, joinAsForeignNode } from './foreign-node.ts';
 import { ALL_DOWN, expectRefusal, repair } from './incidents.ts';
 import { expectFailedOver } from './moved.ts';
@@ -39,7 +39,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openProxysql();
+    real = await openLiveDeployment({ empty: ['mariadb', 'proxysql'] });
   });
 
   afterAll(async () => {
@@ -149,10 +149,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     expect(after.map((text, index) => text === before[index])).toEqual([true, false, true]);
   });
 
-  describeFaults({
-    module: mariadb,
-    faults: FAULTS,
-    fixtures: FIXTURES,
+  describeFaults(MARIADB_TABLE, {
     inCi: ['an empty gcomm:// left in the configuration'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(mariadb) }),
   });

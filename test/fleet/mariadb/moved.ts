@@ -1,5 +1,6 @@
 import { expect } from '@jest/globals';
-import type { LiveDeployment, FailoverResult } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
+import type { FailoverResult } from '../operator.ts';
 import { ask, OWN_TABLES, readStatus, PROBE_HOST, type Server } from './cluster.ts';
 
 /** After every failover or drill: no write is lost, the others served, all nodes are back, nothing is left over. */

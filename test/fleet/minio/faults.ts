@@ -1,5 +1,4 @@
-import type { Fixture } from '../checks-page.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
 
 export const DRIVE = '/opt/keybuzz/minio/data/drive1';
 
@@ -58,3 +57,10 @@ export const FIXTURES: readonly Fixture[] = [
   { check: 'disk', test, because: 'a full drive would fill the whole host' },
   { check: 'end-of-life', test, because: 'every MinIO version is at its end of life' },
 ];
+
+export const MINIO_TABLE: FaultTable = {
+  module: 'minio',
+  unusual: { disk: 'warn', 'end-of-life': 'warn' },
+  faults: FAULTS,
+  fixtures: FIXTURES,
+};

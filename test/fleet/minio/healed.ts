@@ -1,5 +1,6 @@
 import { expect } from '@jest/globals';
-import type { LiveDeployment, FailoverResult } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
+import type { FailoverResult } from '../operator.ts';
 
 /**
  * Expects that a move ended with a complete heal. A node that stops can cut off one upload of each of the two clients that

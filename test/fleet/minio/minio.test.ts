@@ -1,12 +1,15 @@
+import { appendFile, cp } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { minio } from '../../../src/modules/minio/index.ts';
 import { MINIO } from '../../helpers/conda.ts';
 import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { dumpRedis, filesWithCanary, watchedWhile } from '../canary.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import {
   runStatus,
   command,
@@ -19,8 +22,8 @@ import {
 import { previewWith } from '../preview-with.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
-import { CANARIES, on, openMinio, s3, servers, UNIT, PROBE_HOST, type MinioDeployment } from './cluster.ts';
-import { DRIVE, FAULTS, FIXTURES } from './faults.ts';
+import { CANARIES, on, s3, servers, UNIT, PROBE_HOST } from './cluster.ts';
+import { DRIVE, MINIO_TABLE } from './faults.ts';
 import { expectHealed } from './healed.ts';
 
 /** These hosts have one file system each, so the checks warn that MinIO shares it and that it is nearly full. */
@@ -35,10 +38,13 @@ const DATA = '/opt/keybuzz/minio/data';
 const VOLUMES = { 'minio-01': DATA, 'minio-02': DRIVE };
 
 describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages alone', () => {
-  let real: MinioDeployment;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openMinio({ ROOT_PASSWORD: CANARIES.ROOT_PASSWORD });
+    real = await openLiveDeployment({
+      empty: ['minio'],
+      credentials: { 'minio.env': `ROOT_PASSWORD=${CANARIES.ROOT_PASSWORD}\n` },
+    });
     for (const [host, path] of Object.entries(VOLUMES)) {
       await on(
         real,
@@ -237,11 +243,8 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       await deploy();
     });
 
-    describeFaults({
-      module: minio,
-      faults: FAULTS,
+    describeFaults(MINIO_TABLE, {
       inCi: ['one address of the S3 endpoint missing'],
-      fixtures: FIXTURES,
       open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'minio'), repair: deploy }),
     });
 
@@ -258,7 +261,11 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
 
   itLong('refuses other nodes once MinIO has data, names the reason and the fix, and changes nothing', async () => {
     const before = await real.starts(servers, UNIT);
-    const other = { KEYBUZZ_INVENTORY: real.otherInventory };
+    // Another domain gives the nodes other names.
+    const settings = dirname(real.buildEnvironment('worker').KEYBUZZ_INVENTORY ?? '');
+    const other = { KEYBUZZ_INVENTORY: join(real.directory, 'other/servers.tsv') };
+    await cp(settings, dirname(other.KEYBUZZ_INVENTORY), { recursive: true });
+    await appendFile(join(real.directory, 'other/platform.yaml'), 'domain: example.org\n');
     await Promise.all([real.bot.end('SIGTERM'), real.worker.end('SIGTERM')]);
     const [bot, worker] = [await real.start('bot', other), await real.start('worker', other)];
     const run = await real.when(await real.run('operator', 'deploy minio'), hasStopped);

@@ -6,11 +6,12 @@ import { projectFile } from '../../../src/core/project-file.ts';
 import { loadInventory, parsePlatform } from '../../../src/inventory/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { CANARIES, CREDENTIALS } from '../deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { must } from '../host/process.ts';
-import { isLong, itLong } from '../long.ts';
-import { runStatus, command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import { isLong, itLong } from '../../long/options.ts';
+import { runStatus, command } from '../operator.ts';
 import * as postgresql from '../postgresql/cluster.ts';
+import { CANARIES, CREDENTIALS } from '../redis/moves.ts';
 import { runScript } from '../run-script.ts';
 import { describeApplication, type WitnessedModule } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
@@ -43,7 +44,8 @@ describe('a platform with its own domain, network and cluster names', () => {
     await writeFile(join(directory, 'platform.yaml'), PLATFORM);
     // The test hosts get their addresses from it.
     process.env.KEYBUZZ_INVENTORY = inventoryFile;
-    real = await openLiveDeployment(HOSTS, {
+    real = await openLiveDeployment({
+      hosts: HOSTS,
       inventoryFile,
       credentials: { ...CREDENTIALS, ...postgresql.CREDENTIALS },
     });

@@ -1,4 +1,4 @@
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -28,11 +28,6 @@ export const CREDENTIALS = {
     .map(([name, value]) => `${name}=${value}\n`)
     .join(''),
 };
-
-/** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openPostgresql(environment: Record<string, string> = {}): Promise<LiveDeployment> {
-  return openLiveDeployment(HOSTS, { credentials: CREDENTIALS, environment });
-}
 
 /** Runs SQL over the network as applications do, from the first proxy, which has psql. Throws psql's error. */
 export async function ask(real: WithFleet, address: string, port: number, statement: string): Promise<string> {

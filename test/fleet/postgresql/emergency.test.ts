@@ -3,9 +3,10 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { startHetznerSandbox, type HetznerSandbox, type Power } from '../../../sandbox/hetzner/index.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, deployModule, type LiveDeployment } from '../operator.ts';
-import { ask, askServer, findPrimary, openPostgresql, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
+import { command } from '../operator.ts';
+import { ask, askServer, findPrimary, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
 
 const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
 const HEALTHY = 'ok: 22 pass, 2 warn';
@@ -36,8 +37,10 @@ describe('a primary whose host is lost, on real hosts that the Hetzner fake powe
   beforeAll(async () => {
     const project = loadInventory(INVENTORY).hosts.map(({ name, privateIp }) => ({ name, privateIp }));
     hetzner = await startHetznerSandbox({ servers: project, onPower: press });
-    real = await openPostgresql({ HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint });
-    expect(describeOutcome(await deployModule(real, 'postgresql'))).toBe(HEALTHY);
+    real = await openLiveDeployment({
+      deployed: ['postgresql'],
+      environment: { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint },
+    });
     lost = await findPrimary(real);
   });
 

@@ -1,16 +1,15 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
-import type { InProcess } from '../in-process.ts';
+import { openInProcess, type InProcess } from '../in-process.ts';
 import { describeFaults } from '../injected.ts';
-import { ask, resolveHost, findPrimary, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
-import { ETCD_FAULTS } from './faults.ts';
+import { ask, resolveHost, findPrimary, PROXIES, SERVERS, streamingFrom, CREDENTIALS, HOSTS } from './cluster.ts';
+import { ETCD_TABLE } from './faults.ts';
 import {
   describeEnding,
   collectFacts,
   notPassing,
   ON_ETCD,
   ON_RAFT,
-  openStores,
   SERVER_NAMES,
   readStarts,
   collectChecks,
@@ -25,7 +24,7 @@ describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts',
   let real: InProcess;
 
   beforeAll(async () => {
-    real = await openStores();
+    real = await openInProcess({ hosts: HOSTS, modules: [ON_RAFT], credentials: CREDENTIALS });
     expect(describeEnding(await real.run('deploy', ON_RAFT))).toBe('ok: ');
   });
 
@@ -121,11 +120,7 @@ describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts',
     );
   });
 
-  describeFaults({
-    module: ON_ETCD,
-    variant: 'etcd3',
-    faults: ETCD_FAULTS,
-    fixtures: [],
+  describeFaults(ETCD_TABLE, {
     open: () => ({
       fleet: real.fleet,
       ask: () => real.status(ON_ETCD),

@@ -1,5 +1,4 @@
-import type { Fixture } from '../checks-page.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
 import { CANARIES, PROXIES } from './cluster.ts';
 
 const PATRONI = 'patronictl -c /etc/patroni/config.yml';
@@ -201,3 +200,18 @@ export const ETCD_FAULTS: readonly InjectedFault[] = [
     },
   },
 ];
+
+export const POSTGRESQL_TABLE: FaultTable = {
+  module: 'postgresql',
+  unusual: { 'dcs-supported': 'warn', 'cluster-ports': 'warn' },
+  faults: FAULTS,
+  fixtures: FIXTURES,
+};
+
+export const ETCD_TABLE: FaultTable = {
+  module: 'postgresql',
+  variant: 'etcd3',
+  unusual: { 'cluster-ports': 'warn' },
+  faults: ETCD_FAULTS,
+  fixtures: [],
+};

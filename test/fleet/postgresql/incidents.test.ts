@@ -1,10 +1,11 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { describeLong } from '../long.ts';
-import { command, type LiveDeployment } from '../operator.ts';
+import { describeLong } from '../../long/options.ts';
+import { command } from '../operator.ts';
 import { expectRoomRequired, on } from '../volumes/volume.ts';
-import { ask, CANARIES, findPrimary, openPostgresql, PROXIES, resolveHost, SERVERS } from './cluster.ts';
+import { ask, CANARIES, findPrimary, PROXIES, resolveHost, SERVERS } from './cluster.ts';
 import { DATA } from './faults.ts';
 import { expectRefusal, expectRepair, expectStatus, switchWal, WAL_IS_GONE } from './incidents.ts';
 
@@ -49,8 +50,7 @@ async function expectBackAfterReinstall(host: string): Promise<void> {
 
 describeLong('incidents of PostgreSQL', () => {
   beforeAll(async () => {
-    real = await openPostgresql();
-    expect(describeOutcome(await command(real, 'deploy postgresql'))).toMatch(/^ok/);
+    real = await openLiveDeployment({ deployed: ['postgresql'] });
     await asApplication('create table orders as select 42 as id');
   });
 

@@ -3,8 +3,9 @@ import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { assessHealth } from '../../../src/presenters/run/health.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, type LiveDeployment } from '../operator.ts';
+import { command } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 

@@ -7,18 +7,11 @@ import { onlySources, STORE, succeed } from '../backup/backups.ts';
 import { expectDropUndone } from '../backup/point-in-time.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
-import { isLong, itLong } from '../long.ts';
-import {
-  command,
-  runFailover,
-  interrupt,
-  openLiveDeployment,
-  resume,
-  type LiveDeployment,
-  type FailoverResult,
-} from '../operator.ts';
+import { isLong, itLong } from '../../long/options.ts';
+import { command, runFailover, interrupt, resume, type FailoverResult } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { planSteps } from '../../modules/operations.ts';
 import { startStreams, stopStreams, STREAMS } from './barman.ts';
@@ -28,15 +21,13 @@ import {
   CANARIES,
   resolveHost,
   findPrimary,
-  CREDENTIALS,
-  HOSTS,
   PROXIES,
   SERVERS,
   streamingFrom,
   UNITS,
   PROBE_HOST,
 } from './cluster.ts';
-import { FAULTS, FIXTURES } from './faults.ts';
+import { POSTGRESQL_TABLE } from './faults.ts';
 import { describeRefusals } from './refusals.ts';
 
 const servers = Object.keys(SERVERS) as (keyof typeof SERVERS)[];
@@ -61,10 +52,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openLiveDeployment([...HOSTS, STORE], {
-      credentials: CREDENTIALS,
-      platform: onlySources('postgresql'),
-    });
+    real = await openLiveDeployment({ empty: ['postgresql'], hosts: [STORE], platform: onlySources('postgresql') });
   });
 
   afterAll(async () => {
@@ -186,10 +174,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     beforeAll(() => look(1));
     afterAll(() => look(10));
 
-    describeFaults({
-      module: postgresql,
-      faults: FAULTS,
-      fixtures: FIXTURES,
+    describeFaults(POSTGRESQL_TABLE, {
       inCi: ['synchronous replication off', 'a damaged page read on the primary'],
       open: () => ({
         fleet: real.fleet,

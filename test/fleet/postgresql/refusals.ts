@@ -1,7 +1,8 @@
 import { expect } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { itLong } from '../long.ts';
-import { command, type LiveDeployment } from '../operator.ts';
+import { itLong } from '../../long/options.ts';
+import type { LiveDeployment } from '../deployment.ts';
+import { command } from '../operator.ts';
 import { resolveHost, findPrimary, listPrimaries, SERVERS, UNITS } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 

@@ -2,9 +2,9 @@ import type { Platform } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
-import { openInProcess, type InProcess } from '../in-process.ts';
+import type { InProcess } from '../in-process.ts';
 import { planSteps } from '../../modules/operations.ts';
-import { askServer, CREDENTIALS, HOSTS, SERVERS } from './cluster.ts';
+import { askServer, SERVERS } from './cluster.ts';
 
 /** The module as it plans after a change of postgresql.store. The base is not on these hosts. */
 function withStore(store: Platform['postgresql']['store']): Module {
@@ -25,10 +25,6 @@ export const ON_RAFT = withStore('raft');
 export const ON_ETCD = withStore('etcd3');
 
 export const SERVER_NAMES = Object.keys(SERVERS) as (keyof typeof SERVERS)[];
-
-/** The module's hosts, empty, with a worker whose store a test chooses. */
-export const openStores = (): Promise<InProcess> =>
-  openInProcess({ hosts: HOSTS, modules: [ON_RAFT], credentials: CREDENTIALS });
 
 /** How a run ended, or `paused` and the reason. */
 export const describeEnding = ({ ending, pause }: RunState): string =>

@@ -1,6 +1,5 @@
-import type { RealOptions } from '../deployment.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { CANARIES as MARIADB, servers, PROBE_HOST } from '../mariadb/cluster.ts';
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 export const PROXIES = { 'proxysql-01': '10.0.0.173', 'proxysql-02': '10.0.0.174' };
 export type Proxy = keyof typeof PROXIES;
@@ -14,18 +13,6 @@ export const CANARIES = {
   ADMIN_PASSWORD: 'canaryAdminPassword0123456789abcdef',
   MONITOR_PASSWORD: 'canaryMonitorPassword0123456789abcdef',
 };
-
-/** The hosts of the proxies and of the cluster behind them, empty, with both processes running. */
-export async function openProxysql(options: RealOptions = {}): Promise<LiveDeployment> {
-  const file = (values: Record<string, string>) =>
-    Object.entries(values)
-      .map(([name, value]) => `${name}=${value}\n`)
-      .join('');
-  return openLiveDeployment(HOSTS, {
-    ...options,
-    credentials: { 'mariadb.env': file(MARIADB), 'proxysql.env': file(CANARIES) },
-  });
-}
 
 /** Runs a statement with MariaDB's client on a host. Throws the client's error. */
 export async function client(real: LiveDeployment, host: string, login: string, statement: string): Promise<string> {

@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { installGaleraByHand, onHost } from '../mariadb/by-hand.ts';
 import { CANARIES as MARIADB, SERVERS, readStatus } from '../mariadb/cluster.ts';
-import { command, runFailover, type LiveDeployment } from '../operator.ts';
-import { ADMIN, ask, CANARIES, openProxysql, proxies } from './cluster.ts';
+import { command, runFailover } from '../operator.ts';
+import { ADMIN, ask, CANARIES, proxies } from './cluster.ts';
 
 /** The user with which their ProxySQL monitors the nodes. */
 const THEIRS = { user: 'watcher', password: 'theirsAlone' };
@@ -58,7 +59,7 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openProxysql();
+    real = await openLiveDeployment({ empty: ['mariadb', 'proxysql'] });
     await installGaleraByHand(real);
     const grant = `create user ${THEIRS.user}@'10.0.0.%' identified by '${THEIRS.password}'`;
     await onHost(real, 'maria-01', `mariadb -e "${grant}"`);

@@ -1,4 +1,4 @@
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, FaultTable } from '../injected.ts';
 import { SERVERS } from '../mariadb/cluster.ts';
 import { ADMIN, CANARIES, PROXIES } from './cluster.ts';
 
@@ -135,3 +135,11 @@ export const FAULTS: readonly InjectedFault[] = [
     undo: `systemctl stop listener && ip address del ${BALANCER}/32 dev enp7s0`,
   },
 ];
+
+export const PROXYSQL_TABLE: FaultTable = {
+  module: 'proxysql',
+  note: 'Tested with `fake-proxysql` (test/fleet/host/fakes) in place of ProxySQL, in front of real Galera nodes.',
+  unusual: { 'load-balancer': 'warn' },
+  faults: FAULTS,
+  fixtures: [],
+};

@@ -2,14 +2,15 @@ import { beforeAll, describe, expect, it } from '@jest/globals';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary } from '../canary.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { OWN_TABLES, servers, readStatus } from '../mariadb/cluster.ts';
-import { command, interrupt, planLosses, runFailover, type LiveDeployment, type FailoverResult } from '../operator.ts';
+import { command, interrupt, planLosses, runFailover, type FailoverResult } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { ask as askThrough, CANARIES, client, proxies, type Proxy } from './cluster.ts';
-import { FAULTS } from './faults.ts';
+import { PROXYSQL_TABLE } from './faults.ts';
 
 const UNITS = 'proxysql.service';
 
@@ -87,12 +88,8 @@ export function describeProxysql(open: () => LiveDeployment): void {
       expect(await ask('proxysql-01', OWN_TABLES)).toBe('0');
     });
 
-    describeFaults({
-      module: proxysql,
-      faults: FAULTS,
-      fixtures: [],
+    describeFaults(PROXYSQL_TABLE, {
       inCi: ['a proxy stopped'],
-      note: 'Tested with `fake-proxysql` (test/fleet/host/fakes) in place of ProxySQL, in front of real Galera nodes.',
       open: () => ({ fleet: real.fleet, ask: () => real.ask(proxysql) }),
     });
 

@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { runStatus, command, runFailover, type LiveDeployment } from '../operator.ts';
-import { CANARIES, on, openRabbitmq, PROXIES, listRunning, SERVERS, servers, UNITS } from './cluster.ts';
+import { runStatus, command, runFailover } from '../operator.ts';
+import { CANARIES, on, PROXIES, listRunning, SERVERS, servers, UNITS } from './cluster.ts';
 
 const install = (packages: string) =>
   `set -e; export DEBIAN_FRONTEND=noninteractive; apt-get update -q; apt-get install -qy --no-install-recommends ${packages}`;
@@ -49,12 +50,14 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openRabbitmq({
+    const imported = {
       ...CANARIES,
       MONITOR_PASSWORD: CANARIES.APP_PASSWORD,
       ADOPTED_USER: 'admin',
       ADOPTED_VHOST: 'shop',
-    });
+    };
+    const lines = Object.entries(imported).map(([name, value]) => `${name}=${value}\n`);
+    real = await openLiveDeployment({ empty: ['rabbitmq'], credentials: { 'rabbitmq.env': lines.join('') } });
     await Promise.all([
       ...servers.map((host) => on(real, host, serverByHand)),
       ...Object.entries(PROXIES).map(([host, address]) => on(real, host, proxyByHand(address))),

@@ -1,4 +1,4 @@
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
 
 export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'queue-03': '10.0.0.128' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -20,13 +20,9 @@ export const CANARIES = {
 /** RabbitMQ binds its busiest scheduler to the first core, which all test hosts would then compete for. */
 export const SHARED_CORES = 'RABBITMQ_SCHEDULER_BIND_TYPE=u';
 
-/** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openRabbitmq(credentials: Record<string, string> = CANARIES): Promise<LiveDeployment> {
-  const lines = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);
-  const real = await openLiveDeployment(HOSTS, { credentials: { 'rabbitmq.env': lines.join('') } });
-  await Promise.all(servers.map((host) => on(real, host, `systemctl set-environment ${SHARED_CORES}`)));
-  return real;
-}
+/** Shell that gives all services of a host that variable, now and after each boot. */
+export const SHARE_CORES = `echo DefaultEnvironment=${SHARED_CORES} >>/etc/systemd/system.conf
+systemctl set-environment ${SHARED_CORES}`;
 
 /** Runs a command as root on a host. Throws its output when it fails. */
 export async function on(real: LiveDeployment, host: string, shell: string): Promise<string> {

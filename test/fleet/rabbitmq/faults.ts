@@ -1,5 +1,4 @@
-import type { Fixture } from '../checks-page.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
 import { CANARIES } from './cluster.ts';
 
 const ctl = (command: string): string => `rabbitmqctl -q ${command}`;
@@ -128,3 +127,10 @@ export const FIXTURES: readonly Fixture[] = [
   { check: 'partitions', test, because: 'nodes take a minute to notice a cut' },
   { check: 'feature-flags', test, because: 'a flag that is on stays on' },
 ];
+
+export const RABBITMQ_TABLE: FaultTable = {
+  module: 'rabbitmq',
+  unusual: { 'cluster-ports': 'warn' },
+  faults: FAULTS,
+  fixtures: FIXTURES,
+};

@@ -3,13 +3,14 @@ import { connect } from 'amqplib';
 import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { command, restartService, type LiveDeployment } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
+import { command, restartService } from '../operator.ts';
 import { reinstall } from '../power.ts';
 import { untilVerdict } from '../redis/verdict.ts';
 import { readRefusal } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
-import { CANARIES, listRunning, on, openRabbitmq, PROXIES, servers, SHARED_CORES } from './cluster.ts';
+import { CANARIES, listRunning, on, PROXIES, servers, SHARED_CORES } from './cluster.ts';
 import { SINGLE_COPY } from './faults.ts';
 
 const BACKLOG =
@@ -34,8 +35,7 @@ describe('incidents of RabbitMQ', () => {
   const deploy = async () => describeOutcome(await command(real, 'deploy rabbitmq'));
 
   beforeAll(async () => {
-    real = await openRabbitmq();
-    expect(await deploy()).toMatch(/^ok/);
+    real = await openLiveDeployment({ deployed: ['rabbitmq'] });
     await fillQueues();
   });
 

@@ -4,23 +4,14 @@ import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
-import { isLong, itLong } from '../long.ts';
-import { command, interrupt, runFailover, resume, type LiveDeployment, type FailoverResult } from '../operator.ts';
+import { isLong, itLong } from '../../long/options.ts';
+import { command, interrupt, runFailover, resume, type FailoverResult } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
-import {
-  CANARIES,
-  readLeaders,
-  on,
-  openRabbitmq,
-  PROXIES,
-  listRunning,
-  servers,
-  UNITS,
-  PROBE_HOST,
-} from './cluster.ts';
-import { FAULTS, SINGLE_COPY, FIXTURES } from './faults.ts';
+import { CANARIES, readLeaders, on, PROXIES, listRunning, servers, UNITS, PROBE_HOST } from './cluster.ts';
+import { SINGLE_COPY, RABBITMQ_TABLE } from './faults.ts';
 
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
@@ -30,7 +21,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openRabbitmq();
+    real = await openLiveDeployment({ empty: ['rabbitmq'] });
   });
 
   afterAll(async () => {
@@ -107,10 +98,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     expect([...(await readLeaders(real, 'queue-01')).keys()]).toEqual(['keybuzz.dead-letters']);
   });
 
-  describeFaults({
-    module: rabbitmq,
-    faults: FAULTS,
-    fixtures: FIXTURES,
+  describeFaults(RABBITMQ_TABLE, {
     inCi: ['a HAProxy stopped', 'new queues that are classic by default'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(rabbitmq), resolveHost }),
   });

@@ -3,11 +3,11 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { findMessages, readable } from '../../helpers/slack/messages.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
-import { CANARIES } from '../deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { runStatus, command, openLiveDeployment, restartService, type LiveDeployment } from '../operator.ts';
+import { runStatus, command, restartService } from '../operator.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
-import { facts, HOSTS, findRedisPrimary, move, PROXIES, REDIS, SERVERS } from './moves.ts';
+import { facts, findRedisPrimary, move, PROXIES, SERVERS, CANARIES } from './moves.ts';
 
 const servers = Object.entries(SERVERS);
 const [, seed] = servers[0] ?? ['', ''];
@@ -60,7 +60,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
   let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openLiveDeployment(HOSTS);
+    real = await openLiveDeployment({ empty: ['redis'] });
     for (const [host, address] of servers) await inside(host, serverByHand(address));
     for (const [host, address] of Object.entries(PROXIES)) await inside(host, proxyByHand(address));
     // Its Sentinels have found each other, and have known the primary for long enough.
@@ -106,14 +106,14 @@ describe('a redis cluster that somebody else installed, its credentials imported
   });
 
   it.each(['failover', 'drill'] as const)('loses no write in a %s and a restart of the old primary', async (verb) => {
-    const before = await findRedisPrimary(real, REDIS, 'keybuzz-master');
+    const before = await findRedisPrimary(real, 'keybuzz-master');
     // A client that found the primary through Sentinel only looks again when its connection is closed.
     const direct = connect(6379, SERVERS[before as keyof typeof SERVERS]).on('error', () => undefined);
     direct.resume().write(`AUTH ${CANARIES.REDIS_PASSWORD}\r\n`);
     const afterwards = async () => {
       expect(direct.closed).toBe(true);
       const saved = await real.fleet.exec(before, 'grep ^replicaof /data/redis/redis.conf');
-      const master = await findRedisPrimary(real, REDIS, 'keybuzz-master');
+      const master = await findRedisPrimary(real, 'keybuzz-master');
       expect(saved.stdout).toBe(`replicaof ${SERVERS[master as keyof typeof SERVERS]} 6379\n`);
       await restartService(real, before, 'own-redis');
     };
@@ -125,7 +125,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks.outage).toMatch(/^(?:pass|warn)$/);
     expect(moved.checks['lost-writes']).toMatch(/^(?:pass|warn)$/);
-    const master = await findRedisPrimary(real, REDIS, 'keybuzz-master');
+    const master = await findRedisPrimary(real, 'keybuzz-master');
     expect(master).not.toBe(before);
     const { roles, behind } = await facts(real);
     expect(Object.values(roles).sort()).toEqual(['master', 'slave', 'slave']);
@@ -147,7 +147,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     }));
 
   it('notices a role that is not saved', async () => {
-    const master = await findRedisPrimary(real, REDIS, 'keybuzz-master');
+    const master = await findRedisPrimary(real, 'keybuzz-master');
     const replica = servers.find(([host]) => host !== master)?.[0] ?? '';
     await inside(replica, 'sed -i /^replicaof/d /data/redis/redis.conf');
     const result = (await runStatus(real, 'redis')).find(({ check }) => check === 'keeps-state');

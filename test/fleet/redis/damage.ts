@@ -1,7 +1,8 @@
 import { expect } from '@jest/globals';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { command, type LiveDeployment } from '../operator.ts';
+import type { LiveDeployment } from '../deployment.ts';
+import { command } from '../operator.ts';
 import { on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';

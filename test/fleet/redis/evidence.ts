@@ -1,10 +1,9 @@
 import type { Engine, RunEvent } from '../../../src/jobs/index.ts';
-import type { LiveDeployment } from '../operator.ts';
-import { findRedisPrimary, type Cluster } from './moves.ts';
+import type { LiveDeployment } from '../deployment.ts';
+import { findRedisPrimary, PROBE_HOST, PROXIES, SERVERS } from './moves.ts';
 
 /** A cluster with its own bot, workspace and Redis. It only has a worker while a point is tested. */
 export interface Shard {
-  cluster: Cluster;
   real: LiveDeployment;
   engine: Engine;
   close(): Promise<void>;
@@ -32,9 +31,9 @@ export const UNITS = `
 const HEALTHY_UNITS = 'redis-server active\nredis-sentinel active\nRestart=always';
 
 /** When each Redis was started: a number that only grows. */
-export async function readStarts({ real, cluster }: Shard): Promise<Map<string, string>> {
+export async function readStarts({ real }: Shard): Promise<Map<string, string>> {
   const show = 'systemctl show -p ExecMainStartTimestampMonotonic --value redis-server';
-  const starts = Object.keys(cluster.servers).map(
+  const starts = Object.keys(SERVERS).map(
     async (host) => [host, (await real.fleet.exec(host, show)).stdout.trim()] as const,
   );
   return new Map(await Promise.all(starts));
@@ -51,16 +50,16 @@ async function faultsOfServer({ real }: Shard, host: string, primary: string): P
 
 /** The problems on the hosts after a failover away from `before`. */
 export async function faultsOfHosts(shard: Shard, before: string): Promise<string[]> {
-  const { real, cluster } = shard;
-  const primary = await findRedisPrimary(real, cluster);
-  const servers = Object.keys(cluster.servers).map((host) => faultsOfServer(shard, host, primary));
+  const { real } = shard;
+  const primary = await findRedisPrimary(real);
+  const servers = Object.keys(SERVERS).map((host) => faultsOfServer(shard, host, primary));
   const faults = (await Promise.all(servers)).flat();
   if (primary === before) faults.push(`${before} is still primary`);
   const probe = 'ls -d /run/keybuzz-probe-redis 2>/dev/null; systemctl is-active keybuzz-probe-redis';
-  const left = (await real.fleet.exec(cluster.probeHost, probe)).stdout.trim();
-  if (left !== 'inactive') faults.push(`the write probe on ${cluster.probeHost}: ${left}`);
-  const [from = ''] = Object.keys(cluster.servers);
-  for (const address of Object.values(cluster.proxies)) {
+  const left = (await real.fleet.exec(PROBE_HOST, probe)).stdout.trim();
+  if (left !== 'inactive') faults.push(`the write probe on ${PROBE_HOST}: ${left}`);
+  const [from = ''] = Object.keys(SERVERS);
+  for (const address of Object.values(PROXIES)) {
     const keys = await real.askRedis(from, address, 'keys keybuzz:probe:*').catch(String);
     if (keys !== '') faults.push(`test writes left behind ${address}: ${keys}`);
   }

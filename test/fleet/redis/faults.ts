@@ -1,6 +1,5 @@
-import type { Fixture } from '../checks-page.ts';
-import { CANARIES } from '../deployment.ts';
-import type { InjectedFault } from '../injected.ts';
+import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
+import { CANARIES } from './moves.ts';
 
 const redis = (command: string): string =>
   `REDISCLI_AUTH=${CANARIES.REDIS_PASSWORD} redis-cli --no-auth-warning ${command}`;
@@ -134,3 +133,10 @@ export const FAULTS: readonly InjectedFault[] = [
 export const FIXTURES: readonly Fixture[] = [
   { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
 ];
+
+export const REDIS_TABLE: FaultTable = {
+  module: 'redis',
+  unusual: { 'cluster-ports': 'warn' },
+  faults: FAULTS,
+  fixtures: FIXTURES,
+};

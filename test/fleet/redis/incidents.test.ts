@@ -2,15 +2,15 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { Redis } from 'ioredis';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { CANARIES } from '../deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import { command } from '../operator.ts';
 import { reinstall } from '../power.ts';
 import { expectRoomRequired, on, readRefusal } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { DATA, expectRebuilt, tearFile } from './damage.ts';
-import { findRedisPrimary, HOSTS, PROXIES, SERVERS } from './moves.ts';
+import { findRedisPrimary, PROXIES, SERVERS, CANARIES } from './moves.ts';
 import { untilVerdict } from './verdict.ts';
 
 const servers = Object.keys(SERVERS);
@@ -27,8 +27,7 @@ describe('incidents of Redis', () => {
   const outcome = async (text: string) => describeOutcome(await command(real, text));
 
   beforeAll(async () => {
-    real = await openLiveDeployment(HOSTS);
-    expect(await outcome('deploy redis')).toMatch(/^ok/);
+    real = await openLiveDeployment({ deployed: ['redis'] });
     await write();
   });
 

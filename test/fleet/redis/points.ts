@@ -1,17 +1,16 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { projectFile } from '../../../src/core/project-file.ts';
 import { openEngine, type RunEvent, type RunState } from '../../../src/jobs/index.ts';
 import type { Started } from '../../helpers/deployment.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
+import { openLiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { command, openLiveDeployment, resume } from '../operator.ts';
+import { command, resume } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { objectionsTo } from '../witness/record.ts';
 import { startWitness } from '../witness/witness.ts';
-import { writeInventory } from './clusters.ts';
 import {
   readCost,
   faultsOfHosts,
@@ -22,7 +21,7 @@ import {
   UNITS,
   type Shard,
 } from './evidence.ts';
-import { listHosts, findRedisPrimary, type Cluster } from './moves.ts';
+import { findRedisPrimary } from './moves.ts';
 
 /** A run that takes longer is stuck. */
 const RUN_MS = 240_000;
@@ -47,14 +46,12 @@ export interface Walked {
   tookMs: number;
 }
 
-/** Opens a shard on the cluster's empty hosts. */
-export async function openShard(cluster: Cluster): Promise<Shard> {
-  const directory = await mkdtemp(join(tmpdir(), 'keybuzz-points-'));
-  const inventoryFile = join(directory, 'servers.tsv');
-  await writeInventory(inventoryFile, cluster);
+/** Opens a deployed cluster, and ends its worker: each point has a worker of its own. */
+export async function openShard(): Promise<Shard> {
   // From its source: die-at-point.js can't reach into the bundled program.
   const workerCommand = [process.execPath, '--import', 'tsx', projectFile('src/cli/main.ts'), 'worker'];
-  const real = await openLiveDeployment(listHosts(cluster), { inventoryFile, workerCommand });
+  const real = await openLiveDeployment({ deployed: ['redis'], workerCommand });
+  await real.worker.end('SIGTERM');
   const engine = openEngine({
     endpoint: parseRedisUrl(real.redis.url),
     prefix: 'keybuzz',
@@ -62,13 +59,11 @@ export async function openShard(cluster: Cluster): Promise<Shard> {
     warn: () => undefined,
   });
   return {
-    cluster,
     real,
     engine,
     async close() {
       await engine.close();
       await real.close();
-      await rm(directory, { recursive: true, force: true });
     },
   };
 }
@@ -137,13 +132,12 @@ async function replace(shard: Shard, doomed: Started, point: Point): Promise<{ f
 
 /** Fails over with a worker that dies at the point, lets another take over, and checks the result. */
 export async function walk(shard: Shard, point: Point, undisturbed: Undisturbed): Promise<Walked> {
-  const { real, engine, cluster } = shard;
+  const { real, engine } = shard;
   const startMs = Date.now();
-  const before = await findRedisPrimary(real, cluster);
+  const before = await findRedisPrimary(real);
   const starts = await readStarts(shard);
   const doomed = await real.start('worker', watched({ KEYBUZZ_TEST_DIE: `${point.when}:${point.number}` }));
-  const addresses = Object.values(cluster.proxies).map((host) => ({ host, port: 6379 }));
-  const witness = await startWitness({ ...(await describeApplication(real, 'redis')), addresses });
+  const witness = await startWitness(await describeApplication(real, 'redis'));
   const [run, replaced] = await Promise.all([command(real, `${point.verb} redis`), replace(shard, doomed, point)]);
   const attended = await attend(shard, run, before);
   const record = await witness.stop();

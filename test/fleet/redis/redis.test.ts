@@ -5,21 +5,14 @@ import { findMessages, readable } from '../../helpers/slack/messages.ts';
 import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { dumpRedis, filesWithCanary, hasCanary, localFilesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
-import { CANARIES } from '../deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
-import { itLong } from '../long.ts';
-import {
-  command,
-  interrupt,
-  openLiveDeployment,
-  restartService,
-  type LiveDeployment,
-  type FailoverResult,
-} from '../operator.ts';
+import { itLong } from '../../long/options.ts';
+import { command, interrupt, restartService, type FailoverResult } from '../operator.ts';
 import { expectRebuilt, tearFile } from './damage.ts';
-import { FAULTS, FIXTURES } from './faults.ts';
-import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST } from './moves.ts';
+import { REDIS_TABLE } from './faults.ts';
+import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST, CANARIES } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
 const deployed = [...servers, ...Object.keys(PROXIES)];
@@ -31,7 +24,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
   let first: RunState;
 
   beforeAll(async () => {
-    real = await openLiveDeployment(HOSTS);
+    real = await openLiveDeployment({ empty: ['redis'] });
   });
 
   afterAll(async () => {
@@ -110,10 +103,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(describeOutcome(await real.when(await real.run('operator', 'validate redis'), isOver))).toBe(HEALTHY);
   });
 
-  describeFaults({
-    module: redis,
-    faults: FAULTS,
-    fixtures: FIXTURES,
+  describeFaults(REDIS_TABLE, {
     inCi: ['a replica without its append-only file', 'a Sentinel stopped'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(redis), resolveHost }),
   });

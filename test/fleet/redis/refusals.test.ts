@@ -2,21 +2,21 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
-import type { RealDeployment } from '../deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { approved, command, openLiveDeployment } from '../operator.ts';
+import { approved, command } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { objectionsTo } from '../witness/record.ts';
 import { startWitness, witnessed } from '../witness/witness.ts';
-import { deploy, HOSTS, findRedisPrimary, SERVERS } from './moves.ts';
+import { findRedisPrimary, SERVERS } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
 
 /** Faults and mistakes of operators; `host` and `other` are the two replicas. */
 interface Problem {
   check: string;
-  begin: (real: RealDeployment, host: string, other: string) => Promise<unknown>;
-  end: (real: RealDeployment, host: string, other: string) => Promise<unknown>;
+  begin: (real: LiveDeployment, host: string, other: string) => Promise<unknown>;
+  end: (real: LiveDeployment, host: string, other: string) => Promise<unknown>;
 }
 
 const on =
@@ -113,7 +113,7 @@ interface State {
   starts: string[];
 }
 
-async function readState(real: RealDeployment): Promise<State> {
+async function readState(real: LiveDeployment): Promise<State> {
   const named = await findRedisPrimary(real);
   const each = servers.map(async (host) => {
     const role = await real.askRedis(host, '127.0.0.1', 'role').catch(() => 'silent');
@@ -143,17 +143,16 @@ function expectUnmoved(before: State, after: State): void {
 const isLocked = ({ waitingFor }: RunState) => waitingFor !== undefined;
 
 /** Work that a run started on hosts. */
-async function begunIn(real: RealDeployment, run: RunState): Promise<string[]> {
+async function begunIn(real: LiveDeployment, run: RunState): Promise<string[]> {
   const events = await real.events(run);
   return events.flatMap((event) => (event.type === 'host.started' ? [`${event.step} on ${event.host}`] : []));
 }
 
 describe('a failover is refused with the reason, and changes nothing', () => {
-  let real: RealDeployment;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openLiveDeployment(HOSTS);
-    expect(describeOutcome(await deploy(real))).toMatch(/^ok/);
+    real = await openLiveDeployment({ deployed: ['redis'] });
   });
 
   afterAll(async () => {

@@ -4,21 +4,21 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { Started } from '../../helpers/deployment.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
-import { openRealDeployment, type RealDeployment } from '../deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { command, resume } from '../operator.ts';
+import { CREDENTIALS } from './moves.ts';
 
 const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
 
 /** One deploy that hits one fault after another; each is undone, and a paused run is resumed. */
 describe('a deploy that hits faults on real hosts', () => {
-  let real: RealDeployment;
+  let real: LiveDeployment;
   let worker: Started;
   let run: RunState;
 
   beforeAll(async () => {
-    real = await openRealDeployment(HOSTS);
-    await real.start('bot');
-    worker = await real.start('worker');
+    real = await openLiveDeployment({ hosts: HOSTS, credentials: CREDENTIALS });
+    worker = real.worker;
   });
 
   afterAll(async () => {

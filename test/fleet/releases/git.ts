@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { stringify } from 'yaml';
 import { openOrigin, type Origin } from '../../git/origin.ts';
 import { hasStopped } from '../../helpers/slack/runs.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { runStatus } from '../operator.ts';
 import { quoted } from '../shell.ts';
 import { BAD_RELEASES, CRASH, expectMissingTag, expectRollback, startRollout, untilImage } from './bad-releases.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { shell } from '../shell.ts';
 import { startRollout } from './bad-releases.ts';
 import { IMAGE } from './manifests.ts';

@@ -3,7 +3,7 @@ import { KUBERNETES } from '../../helpers/conda.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { serving } from '../apps/cluster.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { BAD_RELEASES, expectMissingTag, expectRollback, startRollout } from './bad-releases.ts';
 import { describeGit } from './git.ts';
 import { IMAGE } from './manifests.ts';

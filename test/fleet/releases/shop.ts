@@ -5,10 +5,11 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { findMessages, readable } from '../../helpers/slack/messages.ts';
 import { serving } from '../apps/cluster.ts';
 import { request, requestsWhile, type Requests } from '../apps/requests.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { issueCertificate } from '../kubernetes/certificate.ts';
 import { startCluster, type Cluster } from '../kubernetes/cluster.ts';
-import { approveAll, openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import { approveAll } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { writeInventory } from '../whole-platform.ts';
 import { buildApp, hostOf, PRIVATE, type Shape } from './manifests.ts';
@@ -99,7 +100,8 @@ async function untilServing(app: string, version: string, namespace?: string): P
 
 export async function openShop(hosts = HOSTS): Promise<Shop> {
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-shop-'));
-  const real = await openLiveDeployment(hosts, {
+  const real = await openLiveDeployment({
+    hosts,
     inventoryFile: await writeInventory(directory, hosts, ''),
     credentials: {},
   });

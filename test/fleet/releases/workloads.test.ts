@@ -3,7 +3,7 @@ import { keyIn, readable } from '../../helpers/slack/messages.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { issueCertificate } from '../kubernetes/certificate.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { shell } from '../shell.ts';
 import { buildCronJob, buildWorkload, hostOf, IMAGE, type Shape } from './manifests.ts';
 import { MASTER, openShop, type Shop } from './shop.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { servers } from '../mariadb/cluster.ts';
 import {
   ALL_DOWN,

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { readBlock } from '../../docs/markdown.ts';
 import { watchedWhile } from '../canary.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
 import { command, interrupt, planLosses, runFailover, runStatus } from '../operator.ts';
 import { askRoot, expectAdopted, expectRefused, IMPORTS, listFindings, startGalera, readStarts } from './mariadb.ts';

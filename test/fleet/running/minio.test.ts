@@ -4,7 +4,7 @@ import { MINIO } from '../../helpers/conda.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { watchedWhile } from '../canary.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { expectHealed } from '../minio/healed.ts';
 import { SERVERS, servers } from '../minio/cluster.ts';
 import { command, measureFailover, runFailover } from '../operator.ts';
@@ -12,8 +12,8 @@ import { untilVerdict } from '../redis/verdict.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { expectAdopted, listFindings, readStarts } from './mariadb.ts';
-import { openHosts, RUN_CONTAINER, serve, WAIT } from './minio-setup.ts';
-import type { RunningFleet } from './running-fleet.ts';
+import { RUN_CONTAINER, serve, WAIT, IMPORTS, installMinio } from './minio-setup.ts';
+import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 // The drive is a file system of its own, so the check `disk` warns if it looks elsewhere.
 const CONTAINER = `mount --mkdir -t tmpfs tmpfs /opt/keybuzz/minio/data
@@ -51,7 +51,8 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
     const everywhere = (script: string) => Promise.all(servers.map((host) => real.sh(host, script)));
 
     beforeAll(async () => {
-      real = await openHosts();
+      real = await openRunningFleet(servers, IMPORTS);
+      await installMinio(real);
     });
 
     afterAll(async () => {

@@ -1,15 +1,16 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { describeLong } from '../long.ts';
+import { describeLong } from '../../long/options.ts';
 import { command } from '../operator.ts';
 import { expectRepair, expectStatus, switchWal, WAL_IS_GONE } from '../postgresql/incidents.ts';
-import { CONTAINERS, NODES, openRunningPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
+import { CONTAINERS, NODES, HOSTS, IMPORTS, startPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
+import { openRunningFleet } from './running-fleet.ts';
 
 describeLong('incidents of PostgreSQL in containers', () => {
   let real: RunningPostgresql;
 
   beforeAll(async () => {
-    real = await openRunningPostgresql(CONTAINERS);
+    real = await startPostgresql(await openRunningFleet(HOSTS, IMPORTS), CONTAINERS);
     expect(describeOutcome(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
     await expectStatus(real, 'writes pass', 'pooler pass');
   });

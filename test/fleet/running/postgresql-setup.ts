@@ -1,7 +1,6 @@
-import type { RealOptions } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { CANARIES, PROXIES, SERVERS } from '../postgresql/cluster.ts';
-import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
+import { DOCKER_RUN, IMAGE, type RunningFleet } from './running-fleet.ts';
 
 export const NODES = Object.keys(SERVERS);
 export const HOSTS = [...NODES, ...Object.keys(PROXIES)];
@@ -168,11 +167,10 @@ export interface RunningPostgresql extends RunningFleet {
   primary(): Promise<string>;
 }
 
-/** Hosts with Docker, and the fleet's credentials file. */
-export function openHosts(more: readonly string[] = [], options: RealOptions = {}): Promise<RunningFleet> {
-  const credentials = `POSTGRES_SUPERUSER=kb_admin\nPOSTGRES_SUPERPASS=${PASSWORD}\nPOSTGRES_DB=shop\n`;
-  return openRunningFleet([...HOSTS, ...more], { 'postgres.env': credentials }, options);
-}
+/** The fleet's credentials file. */
+export const IMPORTS = {
+  'postgres.env': `POSTGRES_SUPERUSER=kb_admin\nPOSTGRES_SUPERPASS=${PASSWORD}\nPOSTGRES_DB=shop\n`,
+};
 
 /** Starts the cluster, with a table `orders` of one row in the database `shop`. */
 export async function startPostgresql(real: RunningFleet, layout: Layout): Promise<RunningPostgresql> {
@@ -197,9 +195,4 @@ export async function startPostgresql(real: RunningFleet, layout: Layout): Promi
   await sql(host, 'create database shop', 'postgres');
   await sql(host, 'create extension vector; create table orders as select 42 as id');
   return { ...real, sql, primary };
-}
-
-/** Boots the hosts and starts the cluster. */
-export async function openRunningPostgresql(layout: Layout): Promise<RunningPostgresql> {
-  return startPostgresql(await openHosts(), layout);
 }

@@ -4,9 +4,18 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
-import { describeLong, itLong } from '../long.ts';
+import { describeLong, itLong } from '../../long/options.ts';
 import { runStatus, command, listLosses, planLosses, runFailover, restartService } from '../operator.ts';
-import { CONTAINERS, HOSTS, NATIVE, NODES, openRunningPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
+import {
+  CONTAINERS,
+  HOSTS,
+  NATIVE,
+  NODES,
+  IMPORTS,
+  startPostgresql,
+  type RunningPostgresql,
+} from './postgresql-setup.ts';
+import { openRunningFleet } from './running-fleet.ts';
 
 let real: RunningPostgresql;
 
@@ -66,7 +75,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
   ];
 
   beforeAll(async () => {
-    real = await openRunningPostgresql(CONTAINERS);
+    real = await startPostgresql(await openRunningFleet(HOSTS, IMPORTS), CONTAINERS);
   });
 
   afterAll(() => real.close());
@@ -189,7 +198,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
 
 describeLong('PostgreSQL in the later native layout', () => {
   beforeAll(async () => {
-    real = await openRunningPostgresql(NATIVE);
+    real = await startPostgresql(await openRunningFleet(HOSTS, IMPORTS), NATIVE);
   });
 
   afterAll(() => real.close());

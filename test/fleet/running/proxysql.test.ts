@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect } from '@jest/globals';
 import { watchedWhile } from '../canary.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { SERVERS, servers } from '../mariadb/cluster.ts';
 import { proxies } from '../proxysql/cluster.ts';
 import { listMade, roll } from '../update/results.ts';

@@ -8,8 +8,8 @@ import { until } from '../host/process.ts';
 import { command, runFailover } from '../operator.ts';
 import { servers } from '../rabbitmq/cluster.ts';
 import { untilVerdict } from '../redis/verdict.ts';
-import { api, correctProxies, HOSTS, openHosts, startRabbitmq } from './rabbitmq.ts';
-import type { RunningFleet } from './running-fleet.ts';
+import { api, correctProxies, HOSTS, startRabbitmq, IMPORTS } from './rabbitmq.ts';
+import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 const QUEUES = { mails: 'classic', orders: 'quorum' };
 
@@ -28,7 +28,7 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   let real: RunningFleet;
 
   beforeAll(async () => {
-    real = await openHosts();
+    real = await openRunningFleet(HOSTS, IMPORTS);
     await startRabbitmq(real);
     for (const [name, type] of Object.entries(QUEUES)) {
       await api('PUT', `queues/%2f/${name}`, { durable: true, arguments: { 'x-queue-type': type } });

@@ -1,7 +1,6 @@
-import type { RealOptions } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { PROXIES, SERVERS, servers, SHARED_CORES } from '../rabbitmq/cluster.ts';
-import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
+import { DOCKER_RUN, IMAGE, type RunningFleet } from './running-fleet.ts';
 
 const USER = 'kb_rmq';
 const PASSWORD = 'canaryRabbitPassword0123456789';
@@ -58,11 +57,10 @@ END
 ${DOCKER_RUN} --name haproxy-rabbitmq -v ${PROXY_FILE}:/etc/haproxy/haproxy.cfg:ro ${IMAGE} \
   haproxy -W -db -f /etc/haproxy/haproxy.cfg`;
 
-/** Hosts with Docker, and the fleet's credentials file. */
-export function openHosts(more: readonly string[] = [], options: RealOptions = {}): Promise<RunningFleet> {
-  const text = `RABBITMQ_USER="${USER}"\nRABBITMQ_PASSWORD="${PASSWORD}"\nRABBITMQ_ERLANG_COOKIE="${COOKIE}"\nexport RABBITMQ_USER\n`;
-  return openRunningFleet([...HOSTS, ...more], { 'rabbitmq.env': text }, options);
-}
+/** The fleet's credentials file. */
+export const IMPORTS = {
+  'rabbitmq.env': `RABBITMQ_USER="${USER}"\nRABBITMQ_PASSWORD="${PASSWORD}"\nRABBITMQ_ERLANG_COOKIE="${COOKIE}"\nexport RABBITMQ_USER\n`,
+};
 
 /** Starts the nodes, which form a cluster. */
 export async function startNodes(real: RunningFleet): Promise<void> {

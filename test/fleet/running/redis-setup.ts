@@ -1,5 +1,4 @@
-import { CANARIES } from '../deployment.ts';
-import { PROXIES, SERVERS } from '../redis/moves.ts';
+import { PROXIES, SERVERS, CANARIES } from '../redis/moves.ts';
 import { DOCKER_RUN, IMAGE, type RunningFleet } from './running-fleet.ts';
 
 /** With characters that mean something to a shell or to HAProxy. */

@@ -5,7 +5,7 @@ import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { runStatus, command, restartService, type FailoverOptions } from '../operator.ts';
 import { expectRebuilt, tearFile } from '../redis/damage.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';

@@ -3,10 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import { dumpRedis, hasCanary } from '../canary.ts';
-import type { RealOptions } from '../deployment.ts';
+import { openLiveDeployment, type LiveOptions, type LiveDeployment } from '../deployment.ts';
+import { withDisks, saveDisks } from '../host/disks.ts';
+import { openFleet } from '../host/fleet.ts';
 import { ensureContainerImage } from '../host/image.ts';
 import { fleetSettings, DEBIAN } from '../host/settings.ts';
-import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import { command } from '../operator.ts';
+import { shell } from '../shell.ts';
 
 /** The end of the options of `docker run`: the one test image, which has every service. */
 export const IMAGE = '-v /srv/repo/containers/usr:/usr:ro fleet';
@@ -37,17 +40,36 @@ export interface RunningFleet extends LiveDeployment {
   expectNoHarm(): Promise<void>;
 }
 
-/** Boots and enrolls these hosts and install-01. `imports` are the fleet's credentials files by name, with canaries as passwords. */
+/** Any host will do: each copy of its disk gets its own name and keys. */
+const DOCKER_HOST = 'app-01';
+
+async function buildDockerDisk(directory: string): Promise<void> {
+  const fleet = await openFleet({ hosts: [DOCKER_HOST], isFresh: true });
+  try {
+    await shell(fleet, DOCKER_HOST, `set -e\n${INSTALL_DOCKER}`);
+    await saveDisks(fleet, [DOCKER_HOST], directory);
+  } finally {
+    await fleet.close();
+  }
+}
+
+/** Boots these hosts from a cached disk with Docker, and enrolls them and install-01. `imports` are the fleet's credentials files by name, with canaries as passwords. */
 export async function openRunningFleet(
   hosts: readonly string[],
   imports: Record<string, string>,
-  options: RealOptions = {},
+  options: LiveOptions = {},
 ): Promise<RunningFleet> {
   await ensureContainerImage(fleetSettings());
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-import-'));
   for (const [name, text] of Object.entries(imports)) await writeFile(join(directory, name), text);
   const environment = { ...options.environment, KEYBUZZ_IMPORT: directory };
-  const real = await openLiveDeployment([...hosts, 'install-01'], { hasBase: true, ...options, environment });
+  const real = await withDisks('docker', {
+    build: buildDockerDisk,
+    use(saved) {
+      const disks = Object.fromEntries(hosts.map((host) => [host, join(saved, DOCKER_HOST)]));
+      return openLiveDeployment({ hasBase: true, ...options, hosts: [...hosts, 'install-01'], disks, environment });
+    },
+  });
   const sh = async (host: string, script: string) => {
     const { exitCode, stdout, stderr } = await real.fleet.exec(host, `set -e\n${script}`);
     if (exitCode !== 0) throw new Error(`A script on ${host} ended with ${exitCode}:\n${stdout}${stderr}`);
@@ -55,8 +77,7 @@ export async function openRunningFleet(
   };
   const everywhere = (script: string) => Promise.all(hosts.map((host) => sh(host, script)));
   await writeFile(real.knownHostsFile, '');
-  // Side by side: it takes 3 s to find that the inventory's other hosts are unreachable.
-  const [enrolled] = await Promise.all([command(real, 'enroll all'), everywhere(INSTALL_DOCKER)]);
+  const enrolled = await command(real, 'enroll all');
   expect([enrolled.ending?.ending, enrolled.pause]).toEqual(['ok', undefined]);
   expect(enrolled.preview?.changes.map(({ host }) => host)).toEqual(expect.arrayContaining([...hosts, 'install-01']));
   const before = await everywhere(START_TIMES);

@@ -4,7 +4,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { findMessages, messageWith, readable } from '../../helpers/slack/messages.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { itLong } from '../long.ts';
+import { itLong } from '../../long/options.ts';
 import { command } from '../operator.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { findMessages, readable } from '../../helpers/slack/messages.ts';
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { on } from '../volumes/volume.ts';
 
 const HOST = 'vault-01';
@@ -25,7 +25,8 @@ describe('a URL of platform.yaml', () => {
     const inventoryFile = join(directory, 'servers.tsv');
     await copyFile(join(import.meta.dirname, '../../../inventory/servers.tsv'), inventoryFile);
     await listFor(HOST);
-    real = await openLiveDeployment([HOST], {
+    real = await openLiveDeployment({
+      hosts: [HOST],
       inventoryFile,
       environment: { KEYBUZZ_MONITOR: 'services', KEYBUZZ_MONITOR_MS: '500' },
     });

@@ -2,8 +2,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { assembleScript } from '../../../src/modules/index.ts';
 import { tryLogin, type SshPool } from '../../../src/ssh/index.ts';
 import { openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from '../base/deployment.ts';
-import { describeLong, itLong } from '../long.ts';
-import { openLiveDeployment } from '../operator.ts';
+import { describeLong, itLong } from '../../long/options.ts';
+import { openLiveDeployment } from '../deployment.ts';
 import { on, readRefusal } from '../volumes/volume.ts';
 import { poolFor, getSshTarget } from '../work.ts';
 
@@ -123,7 +123,7 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
 
 describeLong('a reboot', () => {
   it('is refused if sshd would lock us out, or an adopted service would start without its volume', async () => {
-    const real = await openLiveDeployment([HOST]);
+    const real = await openLiveDeployment({ hosts: [HOST] });
     try {
       await on(real.fleet, HOST, pending(NO_KEYS));
       expect(await readRefusal(real, `reboot ${HOST}`)).toContain(LOCKED_OUT);

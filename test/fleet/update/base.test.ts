@@ -2,11 +2,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { DEBIAN } from '../host/settings.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { OWN_ADDRESS } from '../base/deployment.ts';
 import { startDns } from '../host/dns.ts';
-import { command, openLiveDeployment, runStatus, type LiveDeployment } from '../operator.ts';
+import { command, runStatus } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { writeInventory } from '../whole-platform.ts';
 import { listOldCode, offerUpdates } from './offers.ts';
@@ -26,7 +27,8 @@ describe('an update of hosts on which base is deployed', () => {
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'keybuzz-update-'));
-    real = await openLiveDeployment(HOSTS, {
+    real = await openLiveDeployment({
+      hosts: HOSTS,
       hasBase: true,
       inventoryFile: await writeInventory(directory, HOSTS, PLATFORM),
     });

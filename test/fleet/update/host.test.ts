@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { DEBIAN } from '../host/settings.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
-import { itLong } from '../long.ts';
-import { approveAll, command, openLiveDeployment, resume, type LiveDeployment } from '../operator.ts';
+import { itLong } from '../../long/options.ts';
+import { approveAll, command, resume } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { listOldCode, offerUpdates, type OfferOptions } from './offers.ts';
 import { BOOT_ID, listMade, roll } from './results.ts';
@@ -23,7 +24,7 @@ describe('an update of a host without a module', () => {
   const plan = async () => real.when(await real.run('operator', UPDATE), hasStopped);
 
   beforeAll(async () => {
-    real = await openLiveDeployment([HOST]);
+    real = await openLiveDeployment({ hosts: [HOST] });
     await sh('apt-get -qq update; apt-get -qqy --no-install-recommends install redis-server socat jq');
   });
 

@@ -3,49 +3,47 @@ import { DEBIAN } from '../host/settings.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listBalancers } from '../../../src/modules/lb/balancers.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
-import { startBalancer, type Balancer } from '../platform/balancers.ts';
 import { clusterOn } from '../kubernetes/cluster.ts';
-import { describeLong } from '../long.ts';
-import { SERVERS as MINIO_NODES } from '../minio/cluster.ts';
+import { describeLong } from '../../long/options.ts';
 import { openWholePlatform, type WholePlatform } from '../whole-platform.ts';
 import { describeApplication } from '../witness/application.ts';
 import { describeRecord, objectionsTo, summarizeRecord, type Application } from '../witness/record.ts';
 import { startWitness, type Witness } from '../witness/witness.ts';
 import { listOldCode, offerUpdates } from './offers.ts';
 import { listNodes, listPods, setUpPlatform } from './platform.ts';
+import { CLUSTERS } from '../clusters.ts';
 
 const ORCHESTRATOR = 'install-01';
 const SUFFIX = '+t1';
+const HOSTS = [
+  ...new Set([...CLUSTERS.postgresql.hosts, ...CLUSTERS.redis.hosts, ...CLUSTERS.k3s.hosts]),
+  // The module lb needs a host with each of these roles. Nothing runs on them.
+  'proxysql-01',
+  'minio-01',
+  // A reserve host.
+  'app-01',
+];
 const PACKAGES = [
   'postgresql-17',
   'patroni',
   'pgbouncer',
   'redis-server',
   'redis-sentinel',
-  'rabbitmq-server',
-  'mariadb-server',
-  'galera-4',
   'haproxy',
   'containerd',
   DEBIAN.openssl,
 ];
 
-const SERVICES = ['postgresql', 'redis', 'rabbitmq', 'mariadb', 'minio'] as const;
+/** The services that share their proxies. test/fleet/faults updates each of the other services alone. */
+const SERVICES = ['postgresql', 'redis'] as const;
 type Service = (typeof SERVICES)[number];
 
 const PAUSE_SECONDS_MAX = 10;
 
-/** At their usual pace, five witnesses and their services would take most of the machine. A slower one sees longer pauses. */
+/** At their usual pace, the witnesses and their services would take much of the machine. A slower one sees longer pauses. */
 const WRITE_EVERY_MS = 300;
 
-/**
- * One address for all nodes of MinIO, like its name in DNS. Each node's turn ends with a heal of all objects, and with a
- * client for each node, the witness would add them almost as fast as this machine heals them.
- */
-const S3 = { host: '10.0.0.30', port: 9000 };
-const S3_WRITE_EVERY_MS = 500;
-
-/** For the set-up, and for the update: 26 hosts share a machine with two cores. */
+/** For the set-up, and for the update: 17 hosts share a machine with two cores. */
 const TIMEOUT_MS = 2_400_000;
 
 /**
@@ -57,20 +55,6 @@ const GIVE_WAY = `install /dev/stdin /usr/local/bin/apt-get <<'END'
 { echo 10 >/proc/self/autogroup; } 2>/dev/null
 exec nice -n 10 /usr/bin/apt-get "$@"
 END`;
-
-/**
- * Nor can the checks of 25 other hosts delay a service. With the usual share, a login to RabbitMQ takes a second while
- * all turns begin, and its witness sees a pause although no node has left. Likewise for MinIO.
- */
-const GO_FIRST = `for unit in rabbitmq-server minio; do
-  systemctl is-active --quiet $unit || continue
-  install -D -m 644 /dev/stdin /etc/systemd/system/$unit.service.d/go-first.conf <<'END'
-[Service]
-ExecStartPost=-+/bin/sh -c 'echo -10 >/proc/$MAINPID/autogroup'
-END
-  systemctl daemon-reload
-  echo -10 >/proc/$(systemctl show -P MainPID $unit)/autogroup || true
-done`;
 
 let real: WholePlatform;
 
@@ -95,11 +79,9 @@ async function countPrimaries(): Promise<{ postgresql: number; redis: number }> 
   return { postgresql: Number.parseInt(walFile.slice(0, 8), 16), redis: Number(epoch) };
 }
 
-/** Clients of HAProxy go through its load balancer. ProxySQL is a fake, so those of MariaDB connect to the nodes. */
+/** The clients reach HAProxy through its load balancer. */
 async function describeClients(service: Service): Promise<Application> {
   const application = { ...(await describeApplication(real, service)), writeEveryMs: WRITE_EVERY_MS };
-  if (service === 'mariadb') return application;
-  if (service === 'minio') return { ...application, addresses: [S3], writeEveryMs: S3_WRITE_EVERY_MS };
   const host = real.inventory.platform.loadBalancers.internal.address;
   const ports = new Set(application.addresses.map(({ port }) => port));
   return { ...application, addresses: [...ports].map((port) => ({ host, port })) };
@@ -123,26 +105,22 @@ const readPlatform = async () => ({
 
 const requestUpdate = async () => real.when(await real.run('operator', 'update all'), hasStopped);
 
-describeLong('update all, on five services, their proxies, Kubernetes, a reserve host and the orchestrator', () => {
+describeLong('update all, on PostgreSQL, Redis, their proxies, Kubernetes, a reserve host and the orchestrator', () => {
   const witnesses = new Map<Service, Witness>();
   let before: Awaited<ReturnType<typeof readPlatform>>;
   let run: RunState;
-  let s3: Balancer | undefined;
 
   beforeAll(async () => {
-    real = await openWholePlatform({ otherHosts: ['app-01'], deploysAll: false });
+    real = await openWholePlatform({ hosts: HOSTS, deploysAll: false });
     await setUpPlatform(real);
-    const targets = () => Object.values(MINIO_NODES);
-    s3 = await startBalancer(real.fleet.netns, { address: S3.host, ports: [S3.port], targets });
     await offerUpdates(real.fleet, real.hosts, PACKAGES, { suffix: SUFFIX });
     for (const host of listRebooted()) await real.on(host, 'touch /run/reboot-required');
-    for (const script of [GIVE_WAY, GO_FIRST]) await Promise.all(real.hosts.map((host) => real.on(host, script)));
+    await Promise.all(real.hosts.map((host) => real.on(host, GIVE_WAY)));
     before = await readPlatform();
   }, TIMEOUT_MS);
 
   afterAll(async () => {
     for (const witness of witnesses.values()) await witness.kill();
-    await s3?.close();
     await real.close();
   });
 
@@ -196,8 +174,10 @@ describeLong('update all, on five services, their proxies, Kubernetes, a reserve
   });
 
   it('puts the proxies and workers back into their load balancers', () => {
-    for (const { name } of listBalancers(real.inventory.platform))
-      expect(real.hetzner.balancer(name)?.targets).toHaveLength(2);
+    const counts = listBalancers(real.inventory.platform).map(
+      ({ name }) => real.hetzner.balancer(name)?.targets.length,
+    );
+    expect(counts).toEqual([2, 1, 2, 2]);
   });
 
   it('has nothing to do the second time', async () => {

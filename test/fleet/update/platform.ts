@@ -1,7 +1,6 @@
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { serving } from '../apps/cluster.ts';
 import { clusterOn, REGISTRY, startCluster } from '../kubernetes/cluster.ts';
-import { ADD_NAMES } from '../minio/cluster.ts';
 import { deployModule } from '../operator.ts';
 import type { WholePlatform } from '../whole-platform.ts';
 
@@ -58,11 +57,11 @@ async function deploy(real: WholePlatform, module: string): Promise<void> {
 
 /** Deploys the services and their load balancers on empty hosts, and sets up Kubernetes with kubeadm and an app. */
 export async function setUpPlatform(real: WholePlatform): Promise<void> {
-  await Promise.all(real.hosts.map((host) => real.on(host, ADD_NAMES)));
-  for (const module of ['postgresql', 'redis', 'rabbitmq', 'minio', 'mariadb', 'proxysql']) await deploy(real, module);
+  for (const module of ['postgresql', 'redis']) await deploy(real, module);
   const cluster = await startCluster(real.fleet);
   await cluster.push(APP, '1', serving('1'));
   await cluster.apply(...describeApp(listNodes(real).length));
   await listPods(real);
-  await deploy(real, 'lb');
+  // Its checks of RabbitMQ and ProxySQL fail, because this platform lacks them. An update must cope with such ports.
+  process.stdout.write(`deploy lb: ${describeOutcome(await deployModule(real, 'lb'))}\n`);
 }

@@ -1,10 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { DEBIAN } from '../host/settings.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { approved, command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
-import { deploy, findRedisPrimary, HOSTS, SERVERS } from '../redis/moves.ts';
+import { approved, command } from '../operator.ts';
+import { findRedisPrimary, HOSTS, SERVERS } from '../redis/moves.ts';
 import { shell } from '../shell.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
@@ -20,8 +21,7 @@ describe('a deployed Redis, node by node', () => {
   const listPids = async () => (await onNodes('pidof redis-server redis-sentinel')).join(' ').split(' ');
 
   beforeAll(async () => {
-    real = await openLiveDeployment(HOSTS, { environment: { KEYBUZZ_LEASE_MS: '2000' } });
-    expect(describeOutcome(await deploy(real))).toMatch(/^ok/);
+    real = await openLiveDeployment({ deployed: ['redis'], environment: { KEYBUZZ_LEASE_MS: '2000' } });
   });
 
   afterAll(async () => {

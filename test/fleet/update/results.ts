@@ -1,7 +1,7 @@
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import type { RealDeployment } from '../deployment.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import { command } from '../operator.ts';
 import { describeApplication, type WitnessedModule } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
@@ -15,7 +15,7 @@ export function listMade({ steps }: RunState): string[] {
 }
 
 /** Runs an update or a rolling restart. Throws unless it ends well and misses no host. */
-export async function roll(real: RealDeployment, text: string): Promise<RunState> {
+export async function roll(real: LiveDeployment, text: string): Promise<RunState> {
   const run = await command(real, text);
   const missed = listTurns(run).flatMap(({ host, problem }) => (problem ? `${host}: ${problem.reason}` : []));
   if (run.ending?.ending === 'ok' && missed.length === 0) return run;
@@ -24,7 +24,7 @@ export async function roll(real: RealDeployment, text: string): Promise<RunState
 
 /** The same while the witness writes: it may lose nothing, and pause no longer than the limit or than the run reports. */
 export async function rollWitnessed(
-  real: RealDeployment,
+  real: LiveDeployment,
   module: WitnessedModule,
   text: string,
   pauseSecondsMax = 10,

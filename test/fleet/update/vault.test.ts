@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { VAULT } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { sharePrograms } from '../host/shared-programs.ts';
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { writeInventory } from '../whole-platform.ts';
 import { listMade, roll } from './results.ts';
@@ -43,7 +43,7 @@ describeWithConda(VAULT)('an update of hosts with the real Vault, which platform
   beforeAll(async () => {
     await sharePrograms(VAULT);
     directory = await mkdtemp(join(tmpdir(), 'keybuzz-update-'));
-    real = await openLiveDeployment(HOSTS, { inventoryFile: await writeInventory(directory, HOSTS, '') });
+    real = await openLiveDeployment({ hosts: HOSTS, inventoryFile: await writeInventory(directory, HOSTS, '') });
     await shell(real.fleet, SERVER, startVault('server', AS_SERVER));
     await shell(real.fleet, CLIENT, startVault('agent', AS_AGENT));
     await readSealed();

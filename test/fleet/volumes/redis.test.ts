@@ -3,11 +3,11 @@ import { Redis } from 'ioredis';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { CANARIES } from '../deployment.ts';
+import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { itLong } from '../long.ts';
-import { command, openLiveDeployment, restartService, type LiveDeployment } from '../operator.ts';
-import { HOSTS, findRedisPrimary, PROXIES, SERVERS } from '../redis/moves.ts';
+import { itLong } from '../../long/options.ts';
+import { command, restartService } from '../operator.ts';
+import { findRedisPrimary, PROXIES, SERVERS, CANARIES } from '../redis/moves.ts';
 import { runScript } from '../run-script.ts';
 import { attach, detach, on, readRefusal, untilCause } from './volume.ts';
 
@@ -26,8 +26,7 @@ describe('a Redis node without its data', () => {
   let first: string;
 
   beforeAll(async () => {
-    real = await openLiveDeployment(HOSTS);
-    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    real = await openLiveDeployment({ deployed: ['redis'] });
     await withClient(PROXIES['haproxy-01'], async (client) => {
       await client.mset(KEYS.flatMap((key) => [key, key]));
       expect(await client.call('waitaof', 1, 2, 0)).toEqual([1, 2]);

@@ -2,9 +2,10 @@ import { expect } from '@jest/globals';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { assessHealth } from '../../../src/presenters/run/health.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
+import type { LiveDeployment } from '../deployment.ts';
 import type { Fleet } from '../host/fleet.ts';
 import { until } from '../host/process.ts';
-import { command, type LiveDeployment } from '../operator.ts';
+import { command } from '../operator.ts';
 import { shell } from '../shell.ts';
 
 const TIMEOUT_MS = 300_000;

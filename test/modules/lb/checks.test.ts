@@ -6,10 +6,7 @@ import { HETZNER, type DesiredBalancer } from '../../../src/modules/contract/clo
 import { lb } from '../../../src/modules/lb/index.ts';
 import { describeFaults } from '../../fleet/injected.ts';
 import { desiredCloud, inventory, startProject, until, type TestProject } from '../../hetzner/project.ts';
-import { listFaults, type Surroundings } from './faults.ts';
-
-const NOTE = `Tested against \`sandbox/hetzner\`, which simulates Hetzner's API, not on real hosts. Answers of load balancers and DNS are simulated
-from its state.`;
+import { buildLbTable, type Surroundings } from './faults.ts';
 
 describe('which check notices which fault in the project', () => {
   let project: TestProject;
@@ -64,13 +61,12 @@ describe('which check notices which fault in the project', () => {
     }
   }
 
-  describeFaults({
-    module: lb,
-    faults: listFaults(() => at),
-    fixtures: [],
-    note: NOTE,
-    timeoutMs: 10_000,
-    askAgainMs: 20,
-    open: () => ({ ask: async () => lb.assess(inventory, [orchestrator(), await hetzner()]) }),
-  });
+  describeFaults(
+    buildLbTable(() => at),
+    {
+      timeoutMs: 10_000,
+      askAgainMs: 20,
+      open: () => ({ ask: async () => lb.assess(inventory, [orchestrator(), await hetzner()]) }),
+    },
+  );
 });

@@ -1,6 +1,6 @@
 import type { Balancer, HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
 import type { Answer } from '../../../src/modules/contract/checks.ts';
-import type { InjectedFault } from '../../fleet/injected.ts';
+import type { InjectedFault, FaultTable } from '../../fleet/injected.ts';
 
 /** The project, and what else a fault may change. */
 export interface Surroundings {
@@ -194,3 +194,11 @@ export const listFaults = (at: () => Surroundings): InjectedFault[] => [
   ...ofSettings(at),
   ...ofTargets(at),
 ];
+
+export const buildLbTable = (at: () => Surroundings): FaultTable => ({
+  module: 'lb',
+  note: "Tested against `sandbox/hetzner`, which simulates Hetzner's API, not on real hosts. Answers of load balancers and DNS are simulated from its state.",
+  unusual: {},
+  faults: listFaults(at),
+  fixtures: [],
+});

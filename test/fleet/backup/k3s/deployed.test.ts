@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
-import { CANARIES, MASTERS, openK3s } from '../../k3s/cluster.ts';
-import type { LiveDeployment } from '../../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../../deployment.ts';
+import { CANARIES, MASTERS } from '../../k3s/cluster.ts';
 import { attempt, CREDENTIALS, describeRun, onlySources, sh, STORE, succeed, VOLUME } from '../backups.ts';
 import { postponeTimer, runJob } from '../hourly.ts';
 import { listExposed } from '../sandbox.ts';
@@ -15,8 +15,12 @@ describe('backups of fake-k3s, whose etcd is real', () => {
   const takeBackup = () => runJob(real, 'backup', 'k3s');
 
   beforeAll(async () => {
-    real = await openK3s([STORE], { credentials: CREDENTIALS, platform: onlySources('k3s') });
-    expect(await attempt(real, 'deploy k3s')).toMatch(/^ok/);
+    real = await openLiveDeployment({
+      deployed: ['k3s'],
+      hosts: [STORE],
+      credentials: CREDENTIALS,
+      platform: onlySources('k3s'),
+    });
     await postponeTimer(real, 'k3s');
   });
 

@@ -60,7 +60,7 @@ describe('backups of an adopted MariaDB cluster in containers', () => {
       );
     });
 
-    describeRestore(() => cluster);
+    describeRestore(() => cluster, 'adopted');
 
     it('lets it log in', async () => {
       const client = 'docker exec mariadb mariadb --defaults-extra-file=/var/lib/mysql/.my-healthcheck.cnf';
@@ -111,9 +111,9 @@ describe('backups of an adopted MariaDB cluster in containers', () => {
     expect(await readPid()).toBe(pid);
   });
 
-  describeStream(() => cluster);
+  describeStream(() => cluster, 'adopted');
   it('deletes the binlogs that follow no dump', () => expectBinlogExpires(cluster));
-  describeLoss(() => cluster);
+  describeLoss(() => cluster, 'adopted');
   describeFlaws(() => cluster);
-  describeBackups(() => cluster);
+  describeBackups(() => cluster, 'adopted');
 });

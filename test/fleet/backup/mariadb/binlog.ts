@@ -4,6 +4,7 @@ import { projectFile } from '../../../../src/core/project-file.ts';
 import { until } from '../../host/process.ts';
 import { SERVERS, servers, type Server } from '../../mariadb/cluster.ts';
 import { powerOff, powerOn } from '../../power.ts';
+import { takeTurns, type Layout } from '../../turns.ts';
 import { describeApplication } from '../../witness/application.ts';
 import { startWitness } from '../../witness/witness.ts';
 import { attempt, awaitAnswer, markTime, readSource, sh, STORE, succeed, VOLUME } from '../backups.ts';
@@ -68,10 +69,12 @@ const readNotes = (cluster: Cluster, at = '') =>
   askCopy(cluster, 'select group_concat(note order by id) from notes', at);
 
 /** Restores from the stream. */
-export function describeStream(get: () => Cluster): void {
-  it('is restored to the second before a table was dropped, and streams again', () => expectDropUndone(get()));
+export function describeStream(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
 
-  it('dumps and streams another node when the streamed one dies, and refuses the time between', async () => {
+  itInTurn('is restored to the second before a table was dropped, and streams again', () => expectDropUndone(get()));
+
+  itInTurn('dumps and streams another node when the streamed one dies, and refuses the time between', async () => {
     const { real } = get();
     const streamed = await awaitStream(get());
     const other = servers.find((host) => host !== streamed);

@@ -1,6 +1,6 @@
 import { expect } from '@jest/globals';
+import type { LiveDeployment } from '../../deployment.ts';
 import { CANARIES, SERVERS, servers, type Server } from '../../mariadb/cluster.ts';
-import type { LiveDeployment } from '../../operator.ts';
 import { formatAt, readSource, sh, STORE, succeed } from '../backups.ts';
 
 export const DATA = '/opt/keybuzz/mariadb/data';

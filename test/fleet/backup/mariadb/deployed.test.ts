@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { CANARIES, HEALTHY, servers, SMALL_CACHE } from '../../mariadb/cluster.ts';
-import { openLiveDeployment } from '../../operator.ts';
+import { openLiveDeployment } from '../../deployment.ts';
+import { HEALTHY } from '../../mariadb/cluster.ts';
 import { attempt, CREDENTIALS, listKept, onlySources, sh, STORE, succeed } from '../backups.ts';
 import { cancelRestore } from '../crashes.ts';
 import { postponeTimer } from '../hourly.ts';
@@ -13,13 +13,11 @@ describe('backups of a deployed MariaDB cluster', () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    const credentials = {
-      'backup.env': CREDENTIALS['backup.env'] + OFF_SITE_LOGIN,
-      'mariadb.env': `APP_PASSWORD=${CANARIES.APP_PASSWORD}\n`,
-    };
-    const real = await openLiveDeployment([...servers, STORE], {
-      credentials,
-      platform: `${onlySources('mariadb')}  offSite: rest:http://127.0.0.1:8100/copy\n${SMALL_CACHE}`,
+    const real = await openLiveDeployment({
+      deployed: ['mariadb'],
+      hosts: [STORE],
+      credentials: { 'backup.env': CREDENTIALS['backup.env'] + OFF_SITE_LOGIN },
+      platform: `${onlySources('mariadb')}  offSite: rest:http://127.0.0.1:8100/copy`,
     });
     cluster = {
       real,
@@ -29,17 +27,17 @@ describe('backups of a deployed MariaDB cluster', () => {
         await succeed(real, 'deploy mariadb');
       },
     };
-    await Promise.all([cluster.install(), sh(real, STORE, START_OFF_SITE_STORE), postponeTimer(real, 'off-site')]);
+    await Promise.all([sh(real, STORE, START_OFF_SITE_STORE), postponeTimer(real, 'off-site')]);
   });
 
   afterAll(() => cluster.real.close());
 
   describeSetup(() => cluster);
-  describeStream(() => cluster);
+  describeStream(() => cluster, 'deployed');
   describeBinlog(() => cluster);
   it('deletes the binlogs that follow no dump', () => expectBinlogExpires(cluster));
-  describeBackups(() => cluster);
-  describeRestore(() => cluster);
+  describeBackups(() => cluster, 'deployed');
+  describeRestore(() => cluster, 'deployed');
 
   it('starts no empty cluster after a cancelled restore, and restores a backup that lacks its socket logins', async () => {
     const { real } = cluster;
@@ -53,7 +51,7 @@ describe('backups of a deployed MariaDB cluster', () => {
     await expectRestored(cluster, data);
   });
 
-  describeLoss(() => cluster);
+  describeLoss(() => cluster, 'deployed');
 
   it('is as deploy mariadb leaves it, and streams again', async () => {
     await awaitStream(cluster);

@@ -8,6 +8,7 @@ import { until } from '../../host/process.ts';
 import { CANARIES, servers } from '../../mariadb/cluster.ts';
 import { command } from '../../operator.ts';
 import { powerOff, powerOn } from '../../power.ts';
+import { takeTurns, type Layout } from '../../turns.ts';
 import { attempt, awaitAnswer, describeRun, listKept, readSource, sh, STORE, succeed } from '../backups.ts';
 import { killWorkerAt, restoreDespite, type Faults } from '../crashes.ts';
 import { postponeTimer } from '../hourly.ts';
@@ -56,8 +57,10 @@ export function describeSetup(get: () => Cluster): void {
 }
 
 /** The faults of a dump and its copy. */
-export function describeBackups(get: () => Cluster): void {
-  it('makes no backup of a dump that is killed halfway, or would lack the triggers', async () => {
+export function describeBackups(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
+  itInTurn('makes no backup of a dump that is killed halfway, or would lack the triggers', async () => {
     const { real } = get();
     await sh(real, STORE, 'systemctl stop keybuzz-backup@mariadb.{timer,service}');
     const { newest } = await readSource(real, 'mariadb');
@@ -75,7 +78,7 @@ export function describeBackups(get: () => Cluster): void {
     await succeed(real, 'deploy backup');
   });
 
-  it('leaves the cluster alone when a row differs in the copy, or a node has no room', async () => {
+  itInTurn('leaves the cluster alone when a row differs in the copy, or a node has no room', async () => {
     const { real } = get();
     const before = await askRoot(get(), CLUSTER_ID);
     const undo = await replaceProgram(get(), STORE, 'mariadb', 'sed s/honey/money/ | /usr/bin/mariadb "$@"');
@@ -87,7 +90,7 @@ export function describeBackups(get: () => Cluster): void {
     expect(await askRoot(get(), CLUSTER_ID)).toBe(before);
   });
 
-  it('dumps another node while one is unreachable, but refuses to restore', async () => {
+  itInTurn('dumps another node while one is unreachable, but refuses to restore', async () => {
     const { real } = get();
     await real.fleet.linkDown('maria-01');
     try {
@@ -149,14 +152,16 @@ async function expectRestoreSurvives(cluster: Cluster, faults: Faults): Promise<
 }
 
 /** The faults of a restore. */
-export function describeRestore(get: () => Cluster): void {
-  it('finishes a restore although the worker dies at each step', async () => {
+export function describeRestore(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
+  itInTurn('finishes a restore although the worker dies at each step', async () => {
     const { real } = get();
     const steps = ['copy', 'fetch', 'open', 'last', 'stop', 'start', 'join'];
     await expectRestoreSurvives(get(), killWorkerAt(real, steps));
   });
 
-  it('finishes a restore although hosts die while their data is moved or copied', async () => {
+  itInTurn('finishes a restore although hosts die while their data is moved or copied', async () => {
     const { real } = get();
     const crash = (host: string, sign: string) => async () => {
       await sh(real, host, `timeout 180 sh -c 'until ${sign}; do sleep 0.1; done'`);
@@ -172,7 +177,7 @@ export function describeRestore(get: () => Cluster): void {
     });
   });
 
-  it('restores nodes that cannot start, to a time when applications had another password', async () => {
+  itInTurn('restores nodes that cannot start, to a time when applications had another password', async () => {
     const { real, app } = get();
     const setPassword = (password: string) =>
       askRoot(get(), `alter user ${app.user}@'${app.from}' identified by '${password}'`);
@@ -189,25 +194,30 @@ export function describeRestore(get: () => Cluster): void {
 }
 
 /** The cluster needs a binlog. Afterwards, its hosts don't survive a reboot. */
-export function describeLoss(get: () => Cluster): void {
-  it('restores the last commit onto new volumes after all disks were lost, and leaves nothing to deploy', async () => {
-    const { real, install, getsNewImages = false } = get();
-    await takeBackup(get());
-    await ask(get(), "insert into notes (note) values ('the last commit')", 'maria-03');
-    const data = await readData(get());
-    const mount = `mkdir -p /srv/volume ${DATA}; mount --bind /srv/volume ${DATA}`;
-    await Promise.all(servers.map((host) => real.fleet.reset(host).then(() => sh(real, host, mount))));
-    await install();
-    for (const host of servers) await sh(real, host, `mkdir -m 0700 ${DATA}/lost+found`);
-    await succeed(real, 'restore mariadb');
-    await expectRestored(get(), data);
-    await takeBackup(get());
-    await succeed(real, 'validate backup');
-    if (getsNewImages) {
-      const { preview } = await succeed(real, 'deploy backup');
-      expect(preview?.changes.map(({ kind }) => kind)).toEqual(servers.map(() => 'software'));
-    }
-    expect(await attempt(real, 'deploy backup')).toBe('ok: Nothing to change.');
-    expect(hasCanary(real.slack.wire() + real.logs() + dumpRedis(real.redis.port), [])).toBe(false);
-  });
+export function describeLoss(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
+  itInTurn(
+    'restores the last commit onto new volumes after all disks were lost, and leaves nothing to deploy',
+    async () => {
+      const { real, install, getsNewImages = false } = get();
+      await takeBackup(get());
+      await ask(get(), "insert into notes (note) values ('the last commit')", 'maria-03');
+      const data = await readData(get());
+      const mount = `mkdir -p /srv/volume ${DATA}; mount --bind /srv/volume ${DATA}`;
+      await Promise.all(servers.map((host) => real.fleet.reset(host).then(() => sh(real, host, mount))));
+      await install();
+      for (const host of servers) await sh(real, host, `mkdir -m 0700 ${DATA}/lost+found`);
+      await succeed(real, 'restore mariadb');
+      await expectRestored(get(), data);
+      await takeBackup(get());
+      await succeed(real, 'validate backup');
+      if (getsNewImages) {
+        const { preview } = await succeed(real, 'deploy backup');
+        expect(preview?.changes.map(({ kind }) => kind)).toEqual(servers.map(() => 'software'));
+      }
+      expect(await attempt(real, 'deploy backup')).toBe('ok: Nothing to change.');
+      expect(hasCanary(real.slack.wire() + real.logs() + dumpRedis(real.redis.port), [])).toBe(false);
+    },
+  );
 }

@@ -1,4 +1,4 @@
-import type { LiveDeployment } from '../../operator.ts';
+import type { LiveDeployment } from '../../deployment.ts';
 import { sh } from '../backups.ts';
 
 /** Keys that are no good as names of files. MinIO itself refuses `../x`, `a//b` and parts of more than 255 bytes. */

@@ -1,8 +1,9 @@
 import { expect, it } from '@jest/globals';
 import { isOver } from '../../../helpers/slack/runs.ts';
 import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
+import type { LiveDeployment } from '../../deployment.ts';
 import { servers } from '../../minio/cluster.ts';
-import { command, resume, type LiveDeployment } from '../../operator.ts';
+import { command, resume } from '../../operator.ts';
 import { attempt, describeRun, sh, STORE, succeed, VOLUME } from '../backups.ts';
 import { killWorkerAt, restoreDespite } from '../crashes.ts';
 import { postponeTimer, runJob } from '../hourly.ts';

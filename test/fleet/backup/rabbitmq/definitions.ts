@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
-import type { LiveDeployment } from '../../operator.ts';
+import type { LiveDeployment } from '../../deployment.ts';
 import { servers, SERVERS } from '../../rabbitmq/cluster.ts';
 import { attempt, listKept, sh, STORE, succeed } from '../backups.ts';
 import { killWorkerAt, restoreDespite } from '../crashes.ts';

@@ -30,8 +30,8 @@ describe('backups of an adopted Redis in containers', () => {
 
   afterAll(() => cluster.real.close());
 
-  describeBackups(() => cluster);
-  describeRepository(() => cluster);
-  describeCrashes(() => cluster);
-  describeOutages(() => cluster);
+  describeBackups(() => cluster, 'adopted');
+  describeRepository(() => cluster, 'adopted');
+  describeCrashes(() => cluster, 'adopted');
+  describeOutages(() => cluster, 'adopted');
 });

@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
 import { SERVERS } from '../../redis/moves.ts';
+import { takeTurns, type Layout } from '../../turns.ts';
 import { attempt, awaitAnswer, readSource, sh, STORE, succeed, VOLUME } from '../backups.ts';
 import { postponeTimer } from '../hourly.ts';
 import { ask, awaitHealthy, takeBackup, fill, JOB, NODES, read, type Cluster } from './cluster.ts';
@@ -20,7 +21,9 @@ const readRunIds = ({ real }: Cluster) =>
   Promise.all(Object.values(SERVERS).map((address) => ask(real, 'info server | grep run_id', address)));
 
 /** Sets backups up, and fills Redis. */
-export function describeBackups(get: () => Cluster): void {
+export function describeBackups(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
   it('is backed up without showing a credential, and names the ACL users that a backup lacks', async () => {
     const { real } = get();
     await postponeTimer(real, 'redis');
@@ -33,13 +36,13 @@ export function describeBackups(get: () => Cluster): void {
     expect(hasCanary(real.slack.wire() + real.logs() + dumpRedis(real.redis.port), [])).toBe(false);
   });
 
-  it('keeps a copy that a client can read', async () => {
+  itInTurn('keeps a copy that a client can read', async () => {
     const { real } = get();
     const open = (await succeed(real, 'restore redis --copy')).steps[0]?.hosts[0]?.facts['open-copy'];
     expect(await sh(real, STORE, `${open} -n 9 hget user name; ${open} fcall answer 0`)).toBe('Zoë\n42');
   });
 
-  it('stores nothing of a dump that is cut off halfway', async () => {
+  itInTurn('stores nothing of a dump that is cut off halfway', async () => {
     const { real } = get();
     const [before, replica] = [await listTimes(get()), SERVERS['redis-03']];
     await ask(real, 'config set rdb-key-save-delay 20000', replica);
@@ -52,7 +55,7 @@ export function describeBackups(get: () => Cluster): void {
     await awaitAnswer(real, 'fresh', 'warn', 0);
   });
 
-  it('does not count a backup that began before it was asked for', async () => {
+  itInTurn('does not count a backup that began before it was asked for', async () => {
     const { real } = get();
     const [before, replica] = [await listTimes(get()), SERVERS['redis-03']];
     await ask(real, 'config set rdb-key-save-delay 10000', replica);
@@ -62,7 +65,7 @@ export function describeBackups(get: () => Cluster): void {
     expect(await listTimes(get())).toHaveLength(before.length + 2);
   });
 
-  it('passes over a replica that has lost its primary', async () => {
+  itInTurn('passes over a replica that has lost its primary', async () => {
     const { real } = get();
     const replica = SERVERS['redis-03'];
     await ask(real, 'config set masteruser nobody', replica);
@@ -79,8 +82,10 @@ export function describeBackups(get: () => Cluster): void {
 }
 
 /** The faults of the stored backups. */
-export function describeRepository(get: () => Cluster): void {
-  it('finds a flipped byte, does not restore it, and starts over in a new repository', async () => {
+export function describeRepository(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
+  itInTurn('finds a flipped byte, does not restore it, and starts over in a new repository', async () => {
     const { real } = get();
     const before = await readRunIds(get());
     const flip = 'import sys; f = open(sys.argv[1], "r+b"); b = f.read()[9000]; f.seek(9000); f.write(bytes([b ^ 1]))';
@@ -94,27 +99,30 @@ export function describeRepository(get: () => Cluster): void {
     await succeed(real, 'validate backup');
   });
 
-  it('keeps the good backup after FLUSHALL and restores it to a stopped cluster; only then do old ones expire', async () => {
-    const { real, stop } = get();
-    const before = await read(real);
-    await ask(real, 'flushall');
-    await ask(real, 'set session new');
-    await sh(real, STORE, `systemctl start ${JOB}`);
-    const midnight = Math.floor(Date.now() / 1000 / DAY) * DAY;
-    const old = [midnight - 20 * DAY, midnight - 5 * DAY, midnight - 5 * DAY + 3600];
-    await sh(real, STORE, `${addOld(old)}\nsystemctl start ${JOB}`);
-    expect(await listTimes(get())).toEqual(expect.arrayContaining(old));
-    await awaitAnswer(real, 'size', 'fail', 0);
-    const refusal = await attempt(real, 'restore redis');
-    expect(refusal).toMatch(/^refused: .*newest backup of redis is empty/);
-    await Promise.all(NODES.map((host) => sh(real, host, stop)));
-    await succeed(real, `restore redis ${/`(--at \S+)`/.exec(refusal)?.[1]}`);
-    expect(await read(real)).toBe(before);
-    await takeBackup(real);
-    expect((await listTimes(get())).filter((at) => old.includes(at))).toEqual(old.slice(2));
-  });
+  itInTurn(
+    'keeps the good backup after FLUSHALL and restores it to a stopped cluster; only then do old ones expire',
+    async () => {
+      const { real, stop } = get();
+      const before = await read(real);
+      await ask(real, 'flushall');
+      await ask(real, 'set session new');
+      await sh(real, STORE, `systemctl start ${JOB}`);
+      const midnight = Math.floor(Date.now() / 1000 / DAY) * DAY;
+      const old = [midnight - 20 * DAY, midnight - 5 * DAY, midnight - 5 * DAY + 3600];
+      await sh(real, STORE, `${addOld(old)}\nsystemctl start ${JOB}`);
+      expect(await listTimes(get())).toEqual(expect.arrayContaining(old));
+      await awaitAnswer(real, 'size', 'fail', 0);
+      const refusal = await attempt(real, 'restore redis');
+      expect(refusal).toMatch(/^refused: .*newest backup of redis is empty/);
+      await Promise.all(NODES.map((host) => sh(real, host, stop)));
+      await succeed(real, `restore redis ${/`(--at \S+)`/.exec(refusal)?.[1]}`);
+      expect(await read(real)).toBe(before);
+      await takeBackup(real);
+      expect((await listTimes(get())).filter((at) => old.includes(at))).toEqual(old.slice(2));
+    },
+  );
 
-  it('has the restored keys after a power cut of all nodes, and nothing to deploy', async () => {
+  it('has its keys after a power cut of all nodes, and nothing to deploy', async () => {
     const { real } = get();
     const before = await read(real);
     expect(await attempt(real, 'deploy backup')).toBe('ok: Nothing to change.');

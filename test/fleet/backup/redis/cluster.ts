@@ -1,5 +1,5 @@
+import type { LiveDeployment } from '../../deployment.ts';
 import { until } from '../../host/process.ts';
-import type { LiveDeployment } from '../../operator.ts';
 import { PROXIES, SERVERS } from '../../redis/moves.ts';
 import { formatAt, readSource, sh, STORE, succeed } from '../backups.ts';
 

@@ -1,7 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { CREDENTIALS as REDIS } from '../../deployment.ts';
-import { openLiveDeployment } from '../../operator.ts';
-import { HOSTS } from '../../redis/moves.ts';
+import { openLiveDeployment } from '../../deployment.ts';
 import { attempt, CREDENTIALS, onlySources, STORE, succeed } from '../backups.ts';
 import { describeBackups, describeRepository } from './backup-faults.ts';
 import type { Cluster } from './cluster.ts';
@@ -11,8 +9,12 @@ describe('backups of a deployed Redis', () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    const credentials = { ...REDIS, ...CREDENTIALS };
-    const real = await openLiveDeployment([...HOSTS, STORE], { credentials, platform: onlySources('redis') });
+    const real = await openLiveDeployment({
+      deployed: ['redis'],
+      hosts: [STORE],
+      credentials: CREDENTIALS,
+      platform: onlySources('redis'),
+    });
     cluster = {
       real,
       stop: 'systemctl stop redis-sentinel redis-server',
@@ -20,18 +22,17 @@ describe('backups of a deployed Redis', () => {
         await succeed(real, 'deploy redis');
       },
     };
-    await cluster.rebuild();
   });
 
   afterAll(() => cluster.real.close());
 
-  describeBackups(() => cluster);
-  describeRepository(() => cluster);
-  describeCrashes(() => cluster);
+  describeBackups(() => cluster, 'deployed');
+  describeRepository(() => cluster, 'deployed');
+  describeCrashes(() => cluster, 'deployed');
 
   it('leaves a deploy of redis nothing to change', async () => {
     expect(await attempt(cluster.real, 'deploy redis')).toBe('ok: Nothing to change.');
   });
 
-  describeOutages(() => cluster);
+  describeOutages(() => cluster, 'deployed');
 });

@@ -1,9 +1,11 @@
-import { expect, it } from '@jest/globals';
+import { expect } from '@jest/globals';
 import { hasTouched } from '../../../../src/jobs/run/next-action.ts';
 import { describeOutcome } from '../../../helpers/slack/runs.ts';
+import type { LiveDeployment } from '../../deployment.ts';
 import { until } from '../../host/process.ts';
-import { command, runStatus, type LiveDeployment } from '../../operator.ts';
+import { command, runStatus } from '../../operator.ts';
 import { SERVERS } from '../../redis/moves.ts';
+import { takeTurns, type Layout } from '../../turns.ts';
 import { attempt, listKept, sh, STORE, succeed } from '../backups.ts';
 import { cancelRestore, killWorkerAt, restoreDespite, type Faults } from '../crashes.ts';
 import { ask, awaitHealthy, takeBackup, client, NODES, read, type Cluster } from './cluster.ts';
@@ -33,8 +35,10 @@ async function expectRestoreSurvives(real: LiveDeployment, faults: Faults): Prom
 }
 
 /** A worker or host dies during a restore. */
-export function describeCrashes(get: () => Cluster): void {
-  it('finishes a restore after a failover, although the worker dies at each step', async () => {
+export function describeCrashes(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
+  itInTurn('finishes a restore after a failover, although the worker dies at each step', async () => {
     const { real } = get();
     const isSettled = async () =>
       (await runStatus(real, 'redis')).every(
@@ -46,7 +50,7 @@ export function describeCrashes(get: () => Cluster): void {
     await expectRestoreSurvives(real, killWorkerAt(real, steps));
   });
 
-  it('finishes a restore although a host dies at each step that changes the cluster', async () => {
+  itInTurn('finishes a restore although a host dies at each step that changes the cluster', async () => {
     const { real } = get();
     const crash = (host: string, sign: string) => async () => {
       await sh(real, host, `cd /var/lib/keybuzz; timeout 120 sh -c 'until [ ${sign} ]; do sleep 0.01; done'`);
@@ -63,8 +67,10 @@ export function describeCrashes(get: () => Cluster): void {
 }
 
 /** A restore of a cluster that is unhealthy. */
-export function describeOutages(get: () => Cluster): void {
-  it('refuses to restore while a node is unreachable, or has no room', async () => {
+export function describeOutages(get: () => Cluster, layout: Layout): void {
+  const itInTurn = takeTurns(layout);
+
+  itInTurn('refuses to restore while a node is unreachable, or has no room', async () => {
     const { real } = get();
     const expectRefusal = async (reason: RegExp) => {
       const run = await command(real, 'restore redis');
@@ -81,21 +87,24 @@ export function describeOutages(get: () => Cluster): void {
     await awaitHealthy(real);
   });
 
-  it('names the way out of a restore that is cancelled halfway, and then does not offer the damaged data', async () => {
-    const { real } = get();
-    const [before, at] = [await read(real), await takeBackup(real)];
-    await ask(real, 'set late too-late');
-    await cancelRestore(real, `redis ${at}`, 'stop');
-    await real.fleet.kill('redis-02');
-    await real.fleet.boot('redis-02');
-    expect((await runStatus(real, 'redis'))[0]?.text).toContain('A restore is unfinished');
-    expect(await sh(real, 'redis-02', 'ss -Hltn')).not.toContain('6379');
-    expect(await attempt(real, 'restore redis')).toMatch(/^refused: .*was about to replace/);
-    expect(await attempt(real, `restore redis ${at}`)).toMatch(/^ok.*is only on its hosts/s);
-    expect(await read(real)).toBe(before);
-  });
+  itInTurn(
+    'names the way out of a restore that is cancelled halfway, and then does not offer the damaged data',
+    async () => {
+      const { real } = get();
+      const [before, at] = [await read(real), await takeBackup(real)];
+      await ask(real, 'set late too-late');
+      await cancelRestore(real, `redis ${at}`, 'stop');
+      await real.fleet.kill('redis-02');
+      await real.fleet.boot('redis-02');
+      expect((await runStatus(real, 'redis'))[0]?.text).toContain('A restore is unfinished');
+      expect(await sh(real, 'redis-02', 'ss -Hltn')).not.toContain('6379');
+      expect(await attempt(real, 'restore redis')).toMatch(/^refused: .*was about to replace/);
+      expect(await attempt(real, `restore redis ${at}`)).toMatch(/^ok.*is only on its hosts/s);
+      expect(await read(real)).toBe(before);
+    },
+  );
 
-  it('brings the keys back after all nodes have lost their disks', async () => {
+  itInTurn('brings the keys back after all nodes have lost their disks', async () => {
     const { real, rebuild } = get();
     const before = await read(real);
     await takeBackup(real);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { openLiveDeployment } from '../operator.ts';
-import { CANARIES, CREDENTIALS as POSTGRESQL, HOSTS } from '../postgresql/cluster.ts';
-import { attempt, CREDENTIALS, markTime, onlySources, sh, STORE, succeed } from './backups.ts';
+import { openLiveDeployment } from '../../deployment.ts';
+import { CANARIES } from '../../postgresql/cluster.ts';
+import { attempt, CREDENTIALS, markTime, onlySources, sh, STORE, succeed } from '../backups.ts';
 import {
   awaitHealthy,
   describeLostSlot,
@@ -9,15 +9,19 @@ import {
   describeStream,
   NODES,
   type Cluster,
-} from './cluster-faults.ts';
-import { ask } from './point-in-time.ts';
+} from '../cluster-faults.ts';
+import { ask } from '../point-in-time.ts';
 
 describe('backups of a deployed PostgreSQL cluster', () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    const credentials = { ...POSTGRESQL, ...CREDENTIALS };
-    const real = await openLiveDeployment([...HOSTS, STORE], { credentials, platform: onlySources('postgresql') });
+    const real = await openLiveDeployment({
+      deployed: ['postgresql'],
+      hosts: [STORE],
+      credentials: CREDENTIALS,
+      platform: onlySources('postgresql'),
+    });
     cluster = {
       real,
       admin: (host, sql) => sh(real, host, `runuser -u postgres -- psql -XAtqc "${sql}"`),
@@ -26,12 +30,11 @@ describe('backups of a deployed PostgreSQL cluster', () => {
         await succeed(real, 'deploy postgresql');
       },
     };
-    await succeed(real, 'deploy postgresql');
   });
 
   afterAll(() => cluster.real.close());
 
-  describeStream(() => cluster);
+  describeStream(() => cluster, 'deployed');
 
   it('keeps its access when postgresql is deployed again', async () => {
     const { real } = cluster;
@@ -42,13 +45,14 @@ describe('backups of a deployed PostgreSQL cluster', () => {
     expect(await attempt(real, 'deploy backup')).toBe('ok: Nothing to change.');
   });
 
-  describeLostSlot(() => cluster);
-  describeRestore(() => cluster);
+  describeLostSlot(() => cluster, 'deployed');
+  describeRestore(() => cluster, 'deployed');
 
   it('restores a paused Patroni with etcd, to a time when its roles had other passwords', async () => {
     const { real, admin } = cluster;
     expect(await attempt(real, 'migrate postgresql')).toMatch(/^ok/);
     const primary = await awaitHealthy(cluster);
+    await succeed(real, 'backup postgresql');
     const { POSTGRES_PASSWORD: postgres, REPLICATION_PASSWORD: replicator, APP_PASSWORD: keybuzz } = CANARIES;
     const roles = Object.entries({ postgres, replicator, keybuzz });
     await admin(primary, roles.map(([role]) => `alter role ${role} password 'old'`).join(';'));

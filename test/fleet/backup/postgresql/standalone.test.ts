@@ -1,9 +1,9 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { filesWithCanary } from '../canary.ts';
-import { until } from '../host/process.ts';
-import { runStatus } from '../operator.ts';
+import { filesWithCanary } from '../../canary.ts';
+import { until } from '../../host/process.ts';
+import { runStatus } from '../../operator.ts';
 import {
   attempt,
   awaitAnswer,
@@ -14,9 +14,9 @@ import {
   STORE,
   succeed,
   VOLUME,
-} from './backups.ts';
-import { expectTableBack } from './lost-table.ts';
-import { CONTAINER, INSTALL, NATIVE, openStandalone, type Standalone } from './standalone.ts';
+} from '../backups.ts';
+import { expectTableBack } from '../lost-table.ts';
+import { CONTAINER, INSTALL, NATIVE, openStandalone, type Standalone } from '../standalone.ts';
 
 let real: Standalone;
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect } from '@jest/globals';
-import { SERVERS } from '../postgresql/cluster.ts';
-import { CONTAINERS, openHosts, startPostgresql } from '../running/postgresql-setup.ts';
-import { INSTALL_DOCKER } from '../running/running-fleet.ts';
-import { CREDENTIALS, onlySources, STORE, succeed, VOLUME } from './backups.ts';
-import { describeLostSlot, describeRestore, describeStream, type Cluster } from './cluster-faults.ts';
+import { SERVERS } from '../../postgresql/cluster.ts';
+import { CONTAINERS, startPostgresql, HOSTS, IMPORTS } from '../../running/postgresql-setup.ts';
+import { INSTALL_DOCKER, openRunningFleet } from '../../running/running-fleet.ts';
+import { CREDENTIALS, onlySources, STORE, succeed, VOLUME } from '../backups.ts';
+import { describeLostSlot, describeRestore, describeStream, type Cluster } from '../cluster-faults.ts';
 
 const RESTIC = `restic -r ${VOLUME}/pushed/postgresql -p ${VOLUME}/sources/postgresql.key --no-lock`;
 
@@ -11,7 +11,10 @@ describe('backups of an adopted PostgreSQL cluster in containers', () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    const hosts = await openHosts([STORE], { credentials: CREDENTIALS, platform: onlySources('postgresql') });
+    const hosts = await openRunningFleet([...HOSTS, STORE], IMPORTS, {
+      credentials: CREDENTIALS,
+      platform: onlySources('postgresql'),
+    });
     const real = await startPostgresql(hosts, CONTAINERS);
 
     /** Test hosts all have the same image, so the backup host loads the saved one in their place. */
@@ -41,7 +44,7 @@ describe('backups of an adopted PostgreSQL cluster in containers', () => {
 
   afterAll(() => cluster.real.close());
 
-  describeStream(() => cluster);
-  describeLostSlot(() => cluster);
-  describeRestore(() => cluster);
+  describeStream(() => cluster, 'adopted');
+  describeLostSlot(() => cluster, 'adopted');
+  describeRestore(() => cluster, 'adopted');
 });

@@ -1,5 +1,6 @@
 import { MINIO } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { describeSeeds } from './suite.ts';
+import { DEPLOYED } from './targets.ts';
 
-describeWithConda(MINIO)('the real MinIO', () => describeSeeds('minio', [2, 3]));
+describeWithConda(MINIO)('the real MinIO', () => describeSeeds(DEPLOYED.minio));

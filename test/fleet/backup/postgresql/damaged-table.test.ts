@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { until } from '../host/process.ts';
-import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
-import { CANARIES, CREDENTIALS as POSTGRESQL, findPrimary, HOSTS, PROXIES } from '../postgresql/cluster.ts';
-import { DATA } from '../postgresql/faults.ts';
-import { expectRepair, expectStatus } from '../postgresql/incidents.ts';
-import { attempt, awaitAnswer, CREDENTIALS, flipBit, onlySources, sh, STORE, succeed } from './backups.ts';
-import { expectTableBack } from './lost-table.ts';
-import { ask } from './point-in-time.ts';
+import { openLiveDeployment, type LiveDeployment } from '../../deployment.ts';
+import { until } from '../../host/process.ts';
+import { CANARIES, findPrimary, PROXIES } from '../../postgresql/cluster.ts';
+import { DATA } from '../../postgresql/faults.ts';
+import { expectRepair, expectStatus } from '../../postgresql/incidents.ts';
+import { attempt, awaitAnswer, CREDENTIALS, flipBit, onlySources, sh, STORE, succeed } from '../backups.ts';
+import { expectTableBack } from '../lost-table.ts';
+import { ask } from '../point-in-time.ts';
 
 const PAGE_BYTES = 8192;
 
@@ -21,9 +21,12 @@ describe('a table of a deployed PostgreSQL cluster', () => {
   const findFile = (host: string) => admin(host, "select pg_relation_filepath('customers')");
 
   beforeAll(async () => {
-    const credentials = { ...POSTGRESQL, ...CREDENTIALS };
-    real = await openLiveDeployment([...HOSTS, STORE], { credentials, platform: onlySources('postgresql') });
-    await succeed(real, 'deploy postgresql');
+    real = await openLiveDeployment({
+      deployed: ['postgresql'],
+      hosts: [STORE],
+      credentials: CREDENTIALS,
+      platform: onlySources('postgresql'),
+    });
     await ask(real, 'create table customers as select generate_series(1, 5000) as id');
     await succeed(real, 'deploy backup');
   });

@@ -1,5 +1,5 @@
 import { describe } from '@jest/globals';
-import { isLong } from '../long.ts';
+import { isLong } from '../../long/options.ts';
 import { testSequences } from './suite.ts';
 import { DEPLOYED } from './targets.ts';
 

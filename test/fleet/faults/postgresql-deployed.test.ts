@@ -1,0 +1,4 @@
+import { describeSeeds } from './suite.ts';
+import { DEPLOYED } from './targets.ts';
+
+describeSeeds(DEPLOYED.postgresql);

@@ -1,3 +1,0 @@
-import { describeSeeds } from './suite.ts';
-
-describeSeeds('postgresql', [2, 3]);

@@ -1,0 +1,4 @@
+import { describeSeeds } from './suite.ts';
+import { ADOPTED } from './targets.ts';
+
+describeSeeds(ADOPTED.rabbitmq);

@@ -1,3 +1,0 @@
-import { describeSeeds } from './suite.ts';
-
-describeSeeds('rabbitmq', [1, 3]);

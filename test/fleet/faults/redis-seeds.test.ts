@@ -1,3 +1,0 @@
-import { describeSeeds } from './suite.ts';
-
-describeSeeds('redis', [1, 2]);

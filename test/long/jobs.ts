@@ -1,0 +1,103 @@
+import { relative } from 'node:path';
+import { projectFile } from '../../src/core/project-file.ts';
+import { must } from '../fleet/host/process.ts';
+
+/** One start of Jest, usually for one test file. */
+export interface Job {
+  /** The file's path below test/ without `.test.ts`, such as `fleet/redis/incidents`. */
+  readonly name: string;
+  readonly argv: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+/** A failed test file may leave handles open that keep Jest from ending. A file that leaves any open fails. */
+export const JEST = [process.execPath, projectFile('node_modules/jest/bin/jest.js'), '--forceExit'];
+
+/** The suites of jest.config.js whose files are jobs. */
+const SUITES = ['fleet', 'chaos', 'flow', 'python'];
+
+/** These files run a second time on Debian 12 hosts, with only the tests that CI would run. */
+const ON_DEBIAN_12 = ['fleet/update/base', 'fleet/update/host', 'fleet/update/redis-adopted', 'fleet/running/redis'];
+
+/** CI runs these files on booted hosts: each ability once. The order is by duration, longest first. */
+const IN_CI = [
+  'postgresql/postgresql',
+  'releases/release',
+  'backup/recovery',
+  'mariadb/mariadb',
+  'rabbitmq/rabbitmq',
+  'redis/redis',
+  'faults/redis-fixed',
+  'package/first-day',
+  'minio/minio',
+  'base/base',
+  'running/services',
+  'update/host',
+  'running/urls',
+  'ssh/detached-faults',
+  'ssh/detached',
+  'ssh/lock-out',
+  'ssh/untidy-host',
+];
+
+/** A file belongs to each word of its path. These modules and abilities also need files that don't have their name. */
+const ALSO: Readonly<Record<string, readonly string[]>> = {
+  inventory: ['fleet/base/base', 'enroll'],
+  proxysql: ['fleet/mariadb/mariadb'],
+  k3s: ['kubernetes'],
+  lb: ['load-balancers', 'hetzner'],
+  apps: ['release', 'releases'],
+  release: ['releases'],
+  adopt: ['adopted', 'running', 'by-hand'],
+  restore: ['backup'],
+  repair: ['incidents'],
+};
+
+function runFile(name: string, environment: Job['environment']): Job {
+  return { name, argv: [...JEST, '--verbose', '--runTestsByPath', `test/${name}.test.ts`], environment };
+}
+
+async function listSuite(suite: string): Promise<Job[]> {
+  const listed = await must(['env', `KEYBUZZ_SUITE=${suite}`, ...JEST, '--rootDir', projectFile(''), '--listTests']);
+  const paths = listed.trim().split('\n');
+  const names = paths.map((path) => relative(projectFile('test'), path).replace(/\.test\.ts$/, ''));
+  return names.map((name) => runFile(name, { KEYBUZZ_SUITE: suite, KEYBUZZ_LONG: '1' }));
+}
+
+/** All jobs of `npm run test:long`, sorted by name. */
+export async function listLongJobs(): Promise<Job[]> {
+  const files = (await Promise.all(SUITES.map(listSuite))).flat();
+  const onDebian12 = ON_DEBIAN_12.map((name) => ({
+    ...runFile(name, { KEYBUZZ_SUITE: 'fleet', KEYBUZZ_FLEET_RELEASE: 'bookworm' }),
+    name: `debian12/${name}`,
+  }));
+  const onNode24 = { name: 'node24', argv: ['npm', 'run', '--silent', 'node24', '--', 'test'], environment: {} };
+  return [...files, ...onDebian12, onNode24].sort((one, other) => one.name.localeCompare(other.name, 'en'));
+}
+
+/** The jobs of `npm run test:fleet`, in the order in which to start them. */
+export function listCiJobs(): Job[] {
+  return IN_CI.map((name) => runFile(`fleet/${name}`, { KEYBUZZ_SUITE: 'fleet' }));
+}
+
+/** Whether the name contains these whole words: `fleet/update/redis-adopted` has `redis` and `update/redis`. */
+function hasWords(name: string, words: string): boolean {
+  const separate = (text: string) => `/${text.replaceAll(/[-.]/g, '/')}/`;
+  return separate(name).includes(separate(words));
+}
+
+/**
+ * Selects the jobs that prove these modules or abilities (`redis`, `backup`), or that have these paths. Without any
+ * word, it selects all jobs. Throws for a word that selects nothing.
+ */
+export function selectJobs<T extends Pick<Job, 'name'>>(jobs: readonly T[], words: readonly string[]): T[] {
+  const selected = words.flatMap((word) => {
+    const path = word.replace(/^(?:\.\/)?test\//, '').replace(/(?:\.test(?:\.ts)?|\/)$/, '');
+    const isFile = word.includes('.test');
+    const belongs = (name: string) => [path, ...(ALSO[path] ?? [])].some((one) => hasWords(name, one));
+    const found = jobs.filter(({ name }) => (isFile ? `/${name}`.endsWith(`/${path}`) : belongs(name)));
+    if (found.length > 0) return found;
+    throw new Error(`No test file belongs to '${word}'. \`npm run test:long -- --list\` shows all files.`);
+  });
+  return jobs.filter((job) => words.length === 0 || selected.includes(job));
+}
