@@ -1,5 +1,5 @@
 import { count, listNames } from '../../core/text.ts';
-import { matchesHost } from '../../inventory/index.ts';
+import { matchesHost, type Host } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { diskCheck, findUnwritable } from '../shared/disk.ts';
@@ -281,6 +281,23 @@ const DISK_PERCENT = { warn: 80, fail: 95 };
 
 const diskSpace = diskCheck('MinIO', DISK_PERCENT);
 
+/** Whether the other nodes have lost this node, whatever the reason is. */
+function isAway({ views }: Cluster, host: Host): boolean {
+  const others = views.filter((view) => view.host.name !== host.name);
+  const seen = others.flatMap(({ known }) => known.servers ?? []).filter((peer) => matchesHost(host, peer.host));
+  return seen.length > 0 && !seen.some(isOnline);
+}
+
+/**
+ * An outage if an unwritable disk leaves fewer than the two nodes that a write needs. The check `quorum` misses that,
+ * because the health endpoints count a full drive as online.
+ */
+function testWritableNodes(cluster: Cluster): Findings {
+  const unwritable = cluster.disks.flatMap((one) => findUnwritable(one) ?? []).at(-1);
+  const writable = cluster.disks.filter((one) => findUnwritable(one) === undefined && !isAway(cluster, one.host));
+  return unwritable && writable.length < 2 && { ...unwritable, isOutage: true };
+}
+
 // MinIO, deployment checklist: separate drives. The limits are our own choice, see README.md.
 const disk: Check<Cluster> = {
   ...diskSpace,
@@ -295,9 +312,7 @@ const disk: Check<Cluster> = {
       cluster.disks,
       ({ label, facts }) => !facts.own && warn(`MinIO uses the system disk of ${label}, and may fill it`),
     );
-    // A write needs two nodes, and the health endpoints count a full drive as online.
-    const [, second] = cluster.disks.flatMap((one) => findUnwritable(one) ?? []);
-    return { ...space, findings: [space.findings, findings, second && { ...second, isOutage: true }] };
+    return { ...space, findings: [space.findings, findings, testWritableNodes(cluster)] };
   },
 };
 

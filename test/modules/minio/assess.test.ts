@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { healthy, notPassing, assessAnswers, seen, withFaults, withSilence } from './cluster.ts';
 import { FAULTS } from './faults.ts';
+import type { Fault } from '../answers.ts';
 
 const HOSTS = ['minio-01', 'minio-02', 'minio-03'];
 
@@ -19,6 +20,15 @@ describe('the checks of minio', () => {
     const facts = { 'minio.servers': seen().replace('minio-03', 'minio-09') };
     const answers = withFaults(['minio-01', facts], ['minio-02', facts], ['minio-03', facts]);
     expect(findResult(answers, 'drives')).toMatchObject({ answer: 'fail', value: '2/3' });
+  });
+
+  it('is down while one disk is full and another node is away, but not if the node with that disk is away', () => {
+    const findOutage = (away: string) => {
+      const view = { 'minio.servers': seen({ [away]: { state: 'offline', ok: '0' } }) };
+      const others = HOSTS.filter((host) => host !== away).map((host): Fault => [host, view]);
+      return findResult(withFaults(['minio-01', { 'disk.used': '100' }], ...others), 'disk')?.isOutage;
+    };
+    expect([findOutage('minio-02'), findOutage('minio-01')]).toEqual([true, undefined]);
   });
 
   it.each(FAULTS)('reports %s, and nothing else', (_, faults, reported) => {
