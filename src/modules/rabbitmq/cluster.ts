@@ -142,8 +142,15 @@ function findCrashed(server: Server, servers: readonly Server[]): Finding | unde
     other['broker.nodes']?.some(({ name, running }) => name === label && !running),
   );
   const lacksReplicas = (node: Server) => node.known['queues.stopped'] === true;
-  if (!hasLeft && !lacksReplicas(server)) return undefined;
-  const state = hasLeft ? 'has dropped out of the cluster' : 'its queue replicas have stopped';
+  // All nodes of a cluster have the same users, so the password is right if another node accepts it.
+  const hasLostUsers =
+    known.broker === 'wrong-password' &&
+    others.some((other) => other['broker.nodes']?.some(({ name, running }) => name === label && running));
+  const state =
+    (hasLeft && 'has dropped out of the cluster') ||
+    (lacksReplicas(server) && 'its queue replicas have stopped') ||
+    (hasLostUsers && 'rejects a login that the other nodes accept');
+  if (state === false) return undefined;
   return {
     ...cause(`RabbitMQ on ${label} is running, but ${state}`),
     ...(servers.filter(lacksReplicas).length > 1 && { isOutage: true }),

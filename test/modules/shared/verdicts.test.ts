@@ -139,6 +139,12 @@ describe('the verdict and its button', () => {
       },
       /^degraded: queue-01 has not rejoined .*\[services queue-01]$/,
     ],
+    [
+      'rabbitmq',
+      'a node that has lost its users, beside a stopped node',
+      { 'queue-01': { broker: 'wrong-password' }, 'queue-02': STOPPED },
+      /queue-01 is running, but rejects a login that the other nodes accept \[services queue-01]$/,
+    ],
     ['rabbitmq', 'one node left that has not paused', { 'queue-0[12]': STOPPED }, /^down: .* queue-01 and queue-02/],
     ['postgresql', 'no PgBouncer', { haproxy: { pooler: 'stopped' } }, /^down: PgBouncer .*\[deploy postgresql]$/],
     [
