@@ -16,14 +16,11 @@ import { formatTable, assessTarget, type Figure } from './stats.ts';
 
 // `npm run bench [-- NAME ...]`: builds the program, boots the hosts if a bench needs them, runs each bench in a process
 // of its own, prints its table and, after a full run, writes it into docs/bench.md. Exits 1 when a target is missed.
-// KEYBUZZ_BENCH_HOSTS=8 and KEYBUZZ_BENCH_ROUNDS=2 make a smoke run of it, which writes nothing.
+// `--smoke` makes a short run with 8 hosts and 2 rounds, which writes nothing.
 
-const ROUNDS_FULL = 5;
-const [rounds, hostCount] = [
-  Number(process.env.KEYBUZZ_BENCH_ROUNDS ?? ROUNDS_FULL),
-  Number(process.env.KEYBUZZ_BENCH_HOSTS ?? allHosts().length),
-];
-const isFull = rounds >= ROUNDS_FULL && hostCount === allHosts().length;
+const SMOKE = '--smoke';
+const isFull = !process.argv.includes(SMOKE);
+const [rounds, hostCount] = isFull ? [5, allHosts().length] : [2, 8];
 const say = (text: string): void => void process.stderr.write(`bench: ${text}\n`);
 
 /** This many hosts. Those of the redis module come first, so that a smoke run has a module to check. */
@@ -53,6 +50,7 @@ async function measure(bench: Bench, fleet: Fleet | undefined): Promise<Figure[]
   const directory = mkdtempSync(join(tmpdir(), 'kb-bench-'));
   try {
     const self = [process.execPath, ...process.execArgv, import.meta.filename, '--one', bench.name, directory];
+    if (!isFull) self.push(SMOKE);
     const [program = '', ...args] = fleet !== undefined ? fleet.enterNetns(self) : self;
     const child = spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit'] });
     const pass = (signal: NodeJS.Signals): void => void child.kill(signal);
@@ -129,7 +127,7 @@ async function runAll(words: readonly string[]): Promise<number> {
 
 async function main(): Promise<number> {
   const [first, name = '', directory = ''] = process.argv.slice(2);
-  if (first !== '--one') return runAll(process.argv.slice(2));
+  if (first !== '--one') return runAll(process.argv.slice(2).filter((word) => word !== SMOKE));
   await runOne(name, directory).catch((error: unknown) => {
     process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
     // A bench that failed halfway may have left handles open, which would keep this process alive.

@@ -28,7 +28,7 @@ interface Size {
  * 50 runs of three minutes: with a message of its own, an edit for its end and two notes for each, one channel just holds
  * it (docs/bench.md has the sum).
  */
-const FULL: Size = { runs: 50, runSeconds: 180, minutes: Number(process.env.KEYBUZZ_BENCH_MINUTES ?? 10) };
+const FULL: Size = { runs: 50, runSeconds: 180, minutes: 10 };
 const SMOKE: Size = { runs: 8, runSeconds: 16, minutes: 0.5 };
 
 interface Ended {
