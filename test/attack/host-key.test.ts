@@ -8,6 +8,7 @@ import { writeApprovedKey, previewEnroll } from '../../src/jobs/steps/enroll.ts'
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import type { EnrollStep } from '../../src/modules/contract/plan.ts';
 import { createSshPool, runRead } from '../../src/ssh/index.ts';
+import { stub } from '../helpers/stub.ts';
 import { assemble } from '../ssh/assemble.ts';
 import { startTestServer, type TestServer } from '../ssh/test-server.ts';
 
@@ -25,7 +26,7 @@ const step: EnrollStep = {
 function contextFor(server: TestServer, knownHostsFile: string): WorkerContext {
   const host = { name: 'test-01', privateIp: '127.0.0.1', user: 'root' };
   const inventory = { file: 'servers.tsv', hosts: [host] };
-  return { inventory, knownHostsFile, sshPort: server.target.port } as unknown as WorkerContext;
+  return stub<WorkerContext>({ inventory, knownHostsFile, sshPort: server.target.port });
 }
 
 describe('a host whose key has changed', () => {
@@ -65,7 +66,7 @@ describe('a host whose key has changed', () => {
     const { changes } = await previewEnroll(contextFor(approved, file), {} as RunState, step, 'test-01');
     expect(changes).toEqual([expect.objectContaining({ kind: 'new-host-key' })]);
     const impostor = await startTestServer(({ channel }) => channel.end());
-    const state = { approval: { changes } } as unknown as RunState;
+    const state = stub<RunState>({ approval: { changes } });
     await expect(writeApprovedKey(contextFor(impostor, file), state, step, 'test-01')).rejects.toMatchObject({
       code: 'KEYBUZZ_HOST_KEY_CHANGED',
       fix: expect.stringContaining('someone may be intercepting the connection'),

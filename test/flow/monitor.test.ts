@@ -15,13 +15,14 @@ import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../src/jobs/audit/management.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
 import { toValue } from '../../src/modules/contract/checks.ts';
-import { listCheckedHosts } from '../../src/modules/contract/module.ts';
+import { listCheckedHosts, type Module } from '../../src/modules/contract/module.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { causeOfAlert } from '../../src/presenters/alert-messages.ts';
 import { platformMessage } from '../../src/presenters/platform-message.ts';
 import { summarizePlatform } from '../../src/presenters/platform.ts';
 import { until } from '../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
+import { stub } from '../helpers/stub.ts';
 
 const OLGA = { id: 'olga', name: 'Olga' };
 const site = createSite();
@@ -241,15 +242,15 @@ describe('A module that is not deployed yet', () => {
     closers.push(close);
     let count = 0;
     const text = 'A load balancer does not exist';
-    const lb = {
+    const lb = stub<Module>({
       ...MODULES.find(({ name }) => name === 'lb'),
       probes: () => [],
       assess: () => [
         { check: 'exists', answer: count === 0 ? 'fail' : 'pass', ...toValue({ ok: count, of: 4 }), text },
       ],
-    };
-    const stub = { modules: [lb], inventory, locks: { list: () => [] }, hetzner: { ask: () => [] } };
-    const context = { ...stub, store, worker: 'w' } as unknown as WorkerContext;
+    });
+    const fake = { modules: [lb], inventory, locks: { list: () => [] }, hetzner: { ask: () => [] } };
+    const context = stub<WorkerContext>({ ...fake, store, worker: 'w' });
     const alerts = openAlertStore(store, () => undefined);
     const check = () => monitorOnce(context, alerts, { module: 'lb', everyMs: 1 }, new AbortController().signal);
     for (let times = 0; times < 3; times += 1) await check();

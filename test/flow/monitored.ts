@@ -8,13 +8,14 @@ import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { createSshPool, openKnownHosts } from '../../src/ssh/index.ts';
+import { stub } from '../helpers/stub.ts';
 import type { WorkerBench } from '../helpers/worker-bench.ts';
 
 /** What the monitor needs of a worker. Close its pool. */
 export function openMonitorContext(bench: WorkerBench, { store }: Base, modules: readonly Module[]): WorkerContext {
   const { prefix, inventory, knownHostsFile, credentialsDirectory, fleet } = bench;
   const keyFile = join(dirname(knownHostsFile), 'id_ed25519');
-  return {
+  return stub<WorkerContext>({
     store,
     inventory,
     modules,
@@ -24,7 +25,7 @@ export function openMonitorContext(bench: WorkerBench, { store }: Base, modules:
     locks: openLocks(store.redis, prefix),
     credentials: openCredentials(credentialsDirectory),
     pool: createSshPool({ keyFile, knownHosts: openKnownHosts(knownHostsFile).current }),
-  } as unknown as WorkerContext;
+  });
 }
 
 /** What is in a module's alert after enough checks to open or resolve one. */

@@ -4,6 +4,7 @@ import type { RunState } from '../../src/jobs/run/state.ts';
 import { commitImage, formatGitInput } from '../../src/jobs/steps/release.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import type { GitStep } from '../../src/modules/contract/plan.ts';
+import { stub } from '../helpers/stub.ts';
 import { manifest } from './contents.ts';
 import { openOrigin, type Origin } from './origin.ts';
 
@@ -11,7 +12,7 @@ const [OLD, NEW] = ['registry.test/api:1.8', 'registry.test/api:1.9'];
 const FILE = 'k8s/base/api.yaml';
 
 /** The parts of an approved run that its commits depend on. */
-const STATE = {
+const STATE = stub<RunState>({
   runId: 'run-1',
   person: { name: 'Olga' },
   plan: { verb: 'release' },
@@ -28,7 +29,7 @@ const STATE = {
       git: { file: FILE, hash: '', current: OLD, fallback: OLD },
     },
   },
-} as unknown as RunState;
+});
 
 const COMMIT: GitStep = { kind: 'git', id: 'commit', title: 'Commit', risk: 'disruptive' };
 const REVERT: GitStep = { ...COMMIT, id: 'revert', isRollback: true };

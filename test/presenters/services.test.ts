@@ -6,6 +6,7 @@ import { hostServices } from '../../src/modules/services/index.ts';
 import { summarizePlatform } from '../../src/presenters/platform.ts';
 import { servicesMessage } from '../../src/presenters/services-message.ts';
 import { inventory } from '../commands/fakes.ts';
+import { stub } from '../helpers/stub.ts';
 
 const answers = inventory.hosts.map(({ name: host }) => ({
   host,
@@ -22,7 +23,7 @@ const checks = hostServices.assess(inventory, answers);
 
 describe('the services of all hosts', () => {
   it('fit into one message, with what is down first', () => {
-    const { text, blocks } = slackMessage(servicesMessage({ checks, hosts: answers as unknown as HostState[] }));
+    const { text, blocks } = slackMessage(servicesMessage({ checks, hosts: stub<HostState[]>(answers) }));
     expect(text).toBe('103 services running on 52 hosts, 1 down');
     expect(JSON.stringify(blocks[0])).toContain('vault keeps restarting on vault-01');
     for (const { host } of answers) expect(JSON.stringify(blocks)).toContain(host);
@@ -34,7 +35,7 @@ describe('the services of all hosts', () => {
     const looping = answers.map((answer) => ({ ...answer, facts }));
     const message = servicesMessage({
       checks: hostServices.assess(inventory, looping),
-      hosts: looping as unknown as HostState[],
+      hosts: stub<HostState[]>(looping),
     });
     expect(JSON.stringify(slackMessage(message).blocks)).toMatch(/wiki.service on \S+ uses.*without `--now`/);
     expect(message.actions?.map(({ label }) => label)).toEqual(['Show log']);

@@ -12,6 +12,7 @@ import { startAdvancing } from '../../../src/jobs/worker/worker.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Plan, Step } from '../../../src/modules/contract/plan.ts';
 import type { SshPool } from '../../../src/ssh/index.ts';
+import { stub } from '../../helpers/stub.ts';
 
 /** The two steps that do nothing: one has no host, the other a script that returns at once. */
 export type NoopKind = 'checks' | 'script';
@@ -116,7 +117,7 @@ export function openNoopEngine(
       inventory: {
         platform: DEFAULT_PLATFORM,
         file: 'none',
-        hosts: [host] as unknown as WorkerContext['inventory']['hosts'],
+        hosts: stub<WorkerContext['inventory']['hosts']>([host]),
       },
       modules: [noop],
       assemble: () => NOOP_SCRIPT,

@@ -4,6 +4,7 @@ import { watchMonitor } from '../../../src/jobs/alerts/monitor-watchdog.ts';
 import type { Closer, Engine, Monitored, Observation, LatestResults } from '../../../src/jobs/index.ts';
 import { withRedisErrors } from '../../../src/jobs/store/redis.ts';
 import { until } from '../../fleet/host/process.ts';
+import { stub } from '../../helpers/stub.ts';
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;
@@ -16,7 +17,7 @@ let at: {
   looks: number;
   monitored: Monitored[];
   latestResults: LatestResults[];
-  watches: Record<string, { answer: string }>;
+  watches: Record<string, { answer: Observation['answer'] }>;
   reported: Observation[];
   problem: (() => Promise<void>) | undefined;
 };
@@ -24,7 +25,7 @@ let close: Closer;
 
 beforeEach(() => {
   at = { nowMs: 0, looks: 0, monitored: [], latestResults: [], watches: {}, reported: [], problem: undefined };
-  const alerts = {
+  const alerts = stub<Engine['alerts']>({
     tick: async () => {
       at.looks += 1;
       await at.problem?.();
@@ -34,7 +35,7 @@ beforeEach(() => {
     subject: () => Promise.resolve({ watches: at.watches }),
     report: (_: string, { observations }: { observations: readonly Observation[] }) =>
       Promise.resolve(void at.reported.push(...observations)),
-  } as unknown as Engine['alerts'];
+  });
   const engine = { alerts, nowMs: () => at.nowMs };
   const rules = () => ({ escalateAfter: 900, expireAfter: 3600 });
   close = watchMonitor({ engine, logger: pino({ level: 'silent' }), rules, everyMs: 5 });

@@ -7,8 +7,7 @@ import type { Engine, Base } from '../../../src/jobs/engine.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { hashScript, inventory, modules } from '../../commands/fakes.ts';
 import { until } from '../../fleet/host/process.ts';
-import { openBaseAndEngine } from '../../helpers/engines.ts';
-import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
+import { startRedis, openBaseAndEngine, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, OLGA } from '../../helpers/runs.ts';
 
 const POLICY = parsePolicy(

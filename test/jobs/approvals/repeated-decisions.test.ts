@@ -3,8 +3,7 @@ import { hashJson } from '../../../src/core/hash.ts';
 import type { Engine, Base } from '../../../src/jobs/engine.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
-import { openBaseAndEngine } from '../../helpers/engines.ts';
-import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
+import { startRedis, openBaseAndEngine, type PrivateRedis } from '../../helpers/redis.ts';
 import { ADA, ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
 const OVERTAKEN = { code: 'KEYBUZZ_OVERTAKEN' };

@@ -14,6 +14,7 @@ import { verifiedMessage } from '../../../src/presenters/audit-messages.ts';
 import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
+import { stub } from '../../helpers/stub.ts';
 
 const EVER = { sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER };
 
@@ -189,14 +190,14 @@ describe('the audit, on a real Redis', () => {
     it("are entered by a worker's sweep", async () => {
       const run = await ended();
       const locks = openLocks(redis, prefix);
-      const context = {
+      const context = stub<WorkerContext>({
         ...base,
         locks,
         modules: [],
         worker: 'w',
         leaseMs: 1000,
         warn: () => undefined,
-      } as unknown as WorkerContext;
+      });
       const endpoint = parseRedisUrl(server.url);
       const stop = await startAdvancing(context, { endpoint, concurrency: 1, sweepMs: 50 });
       const entered = async () => (await openAuditLog(base.store).events()).length > 0;

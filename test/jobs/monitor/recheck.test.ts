@@ -19,6 +19,7 @@ import { listDueAlerts } from '../../../src/presenters/page.ts';
 import { inventory } from '../../commands/fakes.ts';
 import { person } from '../../helpers/played-alerts.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
+import { stub } from '../../helpers/stub.ts';
 
 const GOOD: CheckResult = { check: 'one-primary', answer: 'pass', value: '', text: '' };
 const BAD: CheckResult = { ...GOOD, answer: 'fail', text: 'Redis has no primary' };
@@ -39,7 +40,7 @@ beforeEach(async () => {
 afterEach(() => base.close());
 
 const contextWith = (parts: object) =>
-  ({ store: base.store, worker: 'w', inventory, locks: { list: () => [] }, ...parts }) as unknown as WorkerContext;
+  stub<WorkerContext>({ store: base.store, worker: 'w', inventory, locks: { list: () => [] }, ...parts });
 
 /** One round of the monitor, whose checks have these results in turn. Returns how often it checked. */
 async function runRound(...answers: CheckResult[][]): Promise<number> {

@@ -11,6 +11,7 @@ import { inventory } from '../../commands/fakes.ts';
 import { until } from '../../fleet/host/process.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, buildPlan, changeStep, requested } from '../../helpers/runs.ts';
+import { stub } from '../../helpers/stub.ts';
 import { openTimeline, type Timeline } from './timeline.ts';
 
 const EVER = { sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER };
@@ -59,7 +60,7 @@ describe('a read-only run', () => {
   it('is deleted by a worker', async () => {
     const run = await time.addRun([STATUS, END]);
     const store = { ...time.store, clock: { ...time.store.clock, nowMs: () => Date.UTC(2027, 0, 1) } };
-    const context = { ...time, store, locks: { list: () => [] }, warn: () => undefined } as unknown as WorkerContext;
+    const context = stub<WorkerContext>({ ...time, store, locks: { list: () => [] }, warn: () => undefined });
     const stop = await startAdvancing(context, { endpoint: parseRedisUrl(server.url), concurrency: 1, sweepMs: 5 });
     await until('it is gone', 30_000, async () => (await listKeys(`run:${run}:*`)).length === 0 || undefined).finally(
       stop,
@@ -207,7 +208,7 @@ describe('alerts', () => {
     await report('services', 'crm-01/job-1', 'fail');
     const result = { check: 'running', answer: 'pass' as const, value: '', text: '', services: { 'crm-01': [] } };
     const answers = { results: [result], hosts: [{ host: 'crm-01', outcome: 'ok' as const, reason: '' }] };
-    const context = { ...time, modules: [], inventory } as unknown as WorkerContext;
+    const context = stub<WorkerContext>({ ...time, modules: [], inventory });
     for (let round = 0; round < 20; round += 1) {
       await observeServices(
         context,

@@ -3,6 +3,7 @@ import { createChecker, notPassing, sentenceOfChecks } from '../../../src/jobs/s
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { fail, toCheckResult } from '../../../src/modules/shared/findings.ts';
 import { chaos } from '../../chaos/hosts/module.ts';
+import { stub } from '../../helpers/stub.ts';
 
 describe('checks that must pass', () => {
   it('count a missing answer as unknown, and unknown as not passing; a warning passes', () => {
@@ -31,7 +32,7 @@ describe('the checks of a preview', () => {
   it('have no log of an app, since a rolling run stores them in its run log', async () => {
     const log = { app: 'shop/api', text: 'connecting with hunter2' };
     const crashing = { check: 'pods', answer: 'fail' as const, value: '', text: 'shop/api crashes', log };
-    const context = { inventory: { hosts: [] } } as unknown as WorkerContext;
+    const context = stub<WorkerContext>({ inventory: { hosts: [] } });
     const check = createChecker(context, new AbortController().signal);
     const { results } = await check({ ...chaos, probes: () => [], assess: () => [crashing] });
     expect(results).toEqual([{ ...crashing, log: { app: 'shop/api', text: '' } }]);

@@ -11,6 +11,7 @@ import { nextEvent, openLog, type LogStore } from '../../../src/jobs/store/run-l
 import type { ScriptRequest } from '../../../src/ssh/connection/exec-script.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
+import { stub } from '../../helpers/stub.ts';
 
 const RUN = 'lusab-babad';
 const text = 'main() {\n  :\n}\nmain "$@" </dev/null\n';
@@ -50,7 +51,7 @@ describe('work on a host', () => {
     await theirs.refresh();
     if (body !== undefined) await theirs.append(() => body);
     let commands = 0;
-    const context = {
+    const context = stub<WorkerContext>({
       store,
       pool: {
         exec(_target: unknown, { marker, onData }: ScriptRequest) {
@@ -63,7 +64,7 @@ describe('work on a host', () => {
       modules: [{ name: 'redis', credentials: [] }],
       assemble: () => script,
       credentials: { load: () => Promise.resolve(new Map()) },
-    } as unknown as WorkerContext;
+    });
     const { signal } = new AbortController();
     await workOnHost(context, { log: ours, step, host: 'redis-01', signal });
     const { steps } = await theirs.refresh();

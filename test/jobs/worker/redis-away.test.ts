@@ -17,6 +17,7 @@ import { chaos } from '../../chaos/hosts/module.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { RunSimulator } from '../../helpers/run-simulator.ts';
 import { changeStep, buildPlan, requested } from '../../helpers/runs.ts';
+import { stub } from '../../helpers/stub.ts';
 
 const RUN = 'lusab-babad';
 const SILENT = { code: 'KEYBUZZ_REDIS_UNAVAILABLE' };
@@ -73,16 +74,19 @@ describe('a worker', () => {
   });
 
   it('reports no problem at Hetzner in a preview when Redis does not answer', async () => {
-    const work = [{ do: 'balancer', balancer: { name: 'lb-haproxy' } }];
-    const step = { kind: 'hetzner', id: 'lb', work } as unknown as HetznerStep;
-    const context = { hetzner: { preview: unanswered } } as unknown as WorkerContext;
+    const step = stub<HetznerStep>({
+      kind: 'hetzner',
+      id: 'lb',
+      work: [{ do: 'reconcile', balancer: { name: 'lb-haproxy' } }],
+    });
+    const context = stub<WorkerContext>({ hetzner: { preview: () => unanswered().then(() => ({})) } });
     const asking = previewAtHetzner(context, deploy().state, { step, host: 'lb-haproxy' }, signal);
     await expect(asking).rejects.toMatchObject(SILENT);
   });
 
   it('stores no results of a module when Redis does not answer the monitor', async () => {
     const store = createStore();
-    const context = { store, worker: 'w', modules: [chaos], locks: { list: unanswered } } as unknown as WorkerContext;
+    const context = stub<WorkerContext>({ store, worker: 'w', modules: [chaos], locks: { list: unanswered } });
     const asking = monitorOnce(context, {} as never, { module: chaos.name, everyMs: 1 }, signal);
     await expect(asking).rejects.toMatchObject(SILENT);
     expect(await readLatestResults(store)).toEqual([]);
@@ -90,7 +94,7 @@ describe('a worker', () => {
 
   it('ends a run that only reads after a defect: there is nothing to resume, and people wait for its answer', async () => {
     const store = await written(new RunSimulator(requested(buildPlan([], { title: 'status redis', verb: 'status' }))));
-    const context = { store, modules: [], warn: () => undefined } as unknown as WorkerContext;
+    const context = stub<WorkerContext>({ store, modules: [], warn: () => undefined });
     await advance(context, RUN, signal);
     const reason = "The worker doesn't know the module redis.";
     expect(await openLog(store, RUN).refresh()).toMatchObject({
@@ -105,7 +109,7 @@ describe('a worker', () => {
     const trace = () => {
       throw new Error('a bug');
     };
-    await advance({ store, trace, warn: () => undefined } as unknown as WorkerContext, RUN, signal);
+    await advance(stub<WorkerContext>({ store, trace, warn: () => undefined }), RUN, signal);
     expect((await openLog(store, RUN).refresh()).ending).toMatchObject({
       ending: 'failed',
       reason: expect.stringContaining('a bug'),
@@ -133,13 +137,13 @@ describe('a worker', () => {
       },
     };
     const changeFreeze = () => Promise.resolve(undefined);
-    const context = {
+    const context = stub<WorkerContext>({
       store,
       locks: late,
       modules: [],
       changeFreeze,
       warn: () => undefined,
-    } as unknown as WorkerContext;
+    });
     await expect(advance(context, RUN, stop.signal)).rejects.toThrow('seen');
     expect(await locks.list()).toEqual([]);
   });

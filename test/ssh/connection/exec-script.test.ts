@@ -17,6 +17,7 @@ import {
   type SshPool,
 } from '../../../src/ssh/index.ts';
 import { wrap } from '../../../src/ssh/protocol/transport.ts';
+import { stub } from '../../helpers/stub.ts';
 import { listScripts } from '../../modules/evaluation/scripts.ts';
 import { assemble } from '../assemble.ts';
 import { describeWithSshd, startSshd, type Sshd } from '../sshd.ts';
@@ -145,7 +146,7 @@ describeWithBashrc('a script on a host whose login shell', () => {
 
 describe('the start marker', () => {
   const target = { host: 'redis-01', address: '127.0.0.1', port: 22, user: 'root' };
-  const poolWith = (exec: SshPool['exec']) => ({ exec, renew: () => undefined }) as unknown as SshPool;
+  const poolWith = (exec: SshPool['exec']) => stub<SshPool>({ exec, renew: () => undefined });
 
   it('is found in chunks of any size', async () => {
     const text = fc.string({ unit: 'grapheme' });
