@@ -5,13 +5,14 @@ import { ensureContainerImage } from './image.ts';
 import { must } from './process.ts';
 import { fleetSettings, type FleetSettings } from './settings.ts';
 
-/** Programs and files that the fleet needs on this machine, with their Debian packages. */
+/** Programs and files that the fleet and the long tests need on this machine, with their Debian packages. */
 const REQUIREMENTS: Readonly<Record<string, string>> = {
   '/usr/bin/systemd-nspawn': 'systemd-container',
   '/usr/bin/mmdebstrap': 'mmdebstrap',
   '/usr/bin/apt-ftparchive': 'apt-utils',
   '/usr/sbin/nft': 'nftables',
   '/usr/bin/nsenter': 'util-linux',
+  '/usr/bin/faketime': 'faketime',
   '/usr/bin/ssh': 'openssh-client',
   '/usr/share/keyrings/debian-archive-keyring.gpg': 'debian-archive-keyring',
 };
