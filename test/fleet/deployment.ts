@@ -210,7 +210,7 @@ export async function openLiveDeployment(options: LiveOptions): Promise<LiveDepl
         : await withDisks(deployed.join('-'), { build: (to) => buildDisks(deployed, to), use: startFrom });
     const real = { ...started, close };
     for (const module of MODULES.filter(({ name }) => deployed.some((one) => one === name))) await resume(real, module);
-    if (deployed.length > 0) process.stdout.write(`Deployed ${process.uptime().toFixed(0)} s after Jest started.\n`);
+    if (deployed.length > 0) process.stdout.write(`The clusters are ready after ${process.uptime().toFixed(0)} s.\n`);
     return real;
   } catch (error) {
     await close();

@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { JEST, listCiJobs } from '../long/jobs.ts';
-import { readResults, RESULTS_FILE, withCosts } from '../long/results.ts';
 import { abortOnInterrupt, runJobs, runProgram, tell } from '../long/run-jobs.ts';
 import { areUp, bringUp, knownHosts, takeDown } from './host/lifecycle.ts';
 import { prepareMachine } from './host/needs.ts';
@@ -29,8 +28,7 @@ async function main(): Promise<boolean> {
   await prepareMachine(tell);
   const args = process.argv.slice(2);
   if (args.length > 0) return runInOneFleet(args);
-  // The long runs of these files tell how busy they keep the machine.
-  return runJobs(withCosts(listCiJobs(), readResults(RESULTS_FILE)), abortOnInterrupt(), ({ hasPassed, log }) => {
+  return runJobs(listCiJobs(), abortOnInterrupt(), ({ hasPassed, log }) => {
     // A CI machine is gone before anybody can open the log file.
     if (!hasPassed) process.stderr.write(readFileSync(log));
   });

@@ -14,6 +14,7 @@ import { startMirror } from './host/mirror.ts';
 import { run } from './host/process.ts';
 import { INSTALL_FAKE_K3S } from './k3s/cluster.ts';
 import { shell } from './shell.ts';
+import { CREDENTIALS } from './redis/moves.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -158,7 +159,9 @@ export async function openWholePlatform({
     });
     closers.push(() => hetzner.close());
     const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
-    const real = await openLiveDeployment({ hosts, inventoryFile, environment, hasBase: deploysAll });
+    // `deploy all` must create every credential itself.
+    const credentials = deploysAll ? {} : CREDENTIALS;
+    const real = await openLiveDeployment({ hosts, credentials, inventoryFile, environment, hasBase: deploysAll });
     closers.push(() => real.close());
     await startNetworkServices(real.fleet.netns, hetzner, closers);
     const on = (host: string, command: string) => shell(real.fleet, host, command);

@@ -1,6 +1,7 @@
 import { relative } from 'node:path';
 import { projectFile } from '../../src/core/project-file.ts';
 import { must } from '../fleet/host/process.ts';
+import type { Cost } from './schedule.ts';
 
 /** One start of Jest, usually for one test file. */
 export interface Job {
@@ -75,9 +76,16 @@ export async function listLongJobs(): Promise<Job[]> {
   return [...files, ...onDebian12, onNode24].sort((one, other) => one.name.localeCompare(other.name, 'en'));
 }
 
-/** The jobs of `npm run test:fleet`, in the order in which to start them. */
-export function listCiJobs(): Job[] {
-  return IN_CI.map((name) => runFile(`fleet/${name}`, { KEYBUZZ_SUITE: 'fleet' }));
+/**
+ * The jobs of `npm run test:fleet`, in the order in which to start them. CI's tests wait less than the long tests of the
+ * same files, so the recorded costs don't apply. Each job gets one core.
+ */
+export function listCiJobs(): (Job & Cost)[] {
+  return IN_CI.map((name) => ({
+    ...runFile(`fleet/${name}`, { KEYBUZZ_SUITE: 'fleet' }),
+    seconds: 100,
+    cpuSeconds: 85,
+  }));
 }
 
 /** Whether the name contains these whole words: `fleet/update/redis-adopted` has `redis` and `update/redis`. */

@@ -6,7 +6,8 @@ import type { Application } from '../witness/record.ts';
 import type { Target } from './targets.ts';
 import { openVolume, type Volume } from './volumes.ts';
 
-const MONITOR_MS = 5_000;
+/** The monitor's rounds take most of the CPU time of the fault suite, so a shorter interval would slow other files. */
+const MONITOR_MS = 8_000;
 
 /** Ten objects a second from all four clients: every heal visits them all, and more pile up meanwhile. */
 const MINIO_PACE = { writeEveryMs: 400 };

@@ -52,7 +52,11 @@ export function withNiceness(niceness: number, argv: readonly string[]): string[
   return ['setsid', 'sh', '-c', script, 'sh', ...argv];
 }
 
-/** Polls `condition` every `everyMs` until it returns something other than undefined; rejects after `timeoutMs`. */
+/**
+ * Polls `condition` until it returns something other than undefined; rejects after `timeoutMs`. It pauses for `everyMs`
+ * between two attempts. After a slow attempt, such as a round of checks, it pauses as long as that attempt took, but at
+ * most four times `everyMs`. That leaves CPU time to the hosts that it waits for.
+ */
 export async function until<T>(
   what: string,
   timeoutMs: number,
@@ -61,9 +65,11 @@ export async function until<T>(
 ): Promise<T> {
   const deadline = performance.now() + timeoutMs;
   for (;;) {
+    const start = performance.now();
     const value = await condition();
     if (value !== undefined) return value;
     if (performance.now() > deadline) throw new Error(`${what}: not within ${timeoutMs / 1000} s.`);
-    await new Promise((resolve) => setTimeout(resolve, everyMs));
+    const tookMs = Math.min(performance.now() - start, 4 * everyMs);
+    await new Promise((resolve) => setTimeout(resolve, Math.max(everyMs, tookMs)));
   }
 }
