@@ -136,21 +136,18 @@ function findCutOff(server: Server, servers: readonly Server[]): Finding | undef
 /** A node that accepts clients, although a part of it has crashed, as after a full disk. Only a restart helps. */
 function findCrashed(server: Server, servers: readonly Server[]): Finding | undefined {
   const { label, known } = server;
-  if (known.amqp !== true || known.broker === 'silent' || known['broker.unreachable'] !== undefined) return undefined;
-  const others = servers.filter((other) => other !== server).map((other) => other.known);
-  const hasLeft = others.every((other) =>
-    other['broker.nodes']?.some(({ name, running }) => name === label && !running),
+  const others = servers.filter((other) => other !== server);
+  const isPartitioned = others.some(
+    (other) => isRunning(other) && known['broker.unreachable']?.includes(other.host.name),
   );
+  if (known.amqp !== true || known.broker === 'silent' || isPartitioned) return undefined;
+  // A stopped node has no view of the cluster.
+  const views = others.filter((other) => other.known.broker !== 'stopped').map((other) => other.known['broker.nodes']);
+  const hasLeft =
+    views.length > 0 && views.every((view) => view?.some(({ name, running }) => name === label && !running));
   const lacksReplicas = (node: Server) => node.known['queues.stopped'] === true;
-  // All nodes of a cluster have the same users, so the password is right if another node accepts it.
-  const hasLostUsers =
-    known.broker === 'wrong-password' &&
-    others.some((other) => other['broker.nodes']?.some(({ name, running }) => name === label && running));
-  const state =
-    (hasLeft && 'has dropped out of the cluster') ||
-    (lacksReplicas(server) && 'its queue replicas have stopped') ||
-    (hasLostUsers && 'rejects a login that the other nodes accept');
-  if (state === false) return undefined;
+  if (!hasLeft && !lacksReplicas(server)) return undefined;
+  const state = hasLeft ? 'has dropped out of the cluster' : 'its queue replicas have stopped';
   return {
     ...cause(`RabbitMQ on ${label} is running, but ${state}`),
     ...(servers.filter(lacksReplicas).length > 1 && { isOutage: true }),

@@ -141,9 +141,15 @@ describe('the verdict and its button', () => {
     ],
     [
       'rabbitmq',
-      'a node that has lost its users, beside a stopped node',
-      { 'queue-01': { broker: 'wrong-password' }, 'queue-02': STOPPED },
-      /queue-01 is running, but rejects a login that the other nodes accept \[services queue-01]$/,
+      'a crashed node beside a stopped node',
+      {
+        'queue-01': { broker: 'wrong-password', 'broker.nodes': '', 'broker.unreachable': 'queue-02' },
+        'queue-02': STOPPED,
+        'queue-03': {
+          'broker.nodes': rabbitmq.nodesJson({ 'queue-01': { running: false }, 'queue-02': { running: false } }),
+        },
+      },
+      /queue-01 is running, but has dropped out of the cluster \[services queue-01]$/,
     ],
     ['rabbitmq', 'one node left that has not paused', { 'queue-0[12]': STOPPED }, /^down: .* queue-01 and queue-02/],
     ['postgresql', 'no PgBouncer', { haproxy: { pooler: 'stopped' } }, /^down: PgBouncer .*\[deploy postgresql]$/],
