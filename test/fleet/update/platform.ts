@@ -1,4 +1,4 @@
-import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { describeOutcome, isOver } from '../../helpers/slack/runs.ts';
 import { serving } from '../apps/cluster.ts';
 import { clusterOn, REGISTRY, startCluster } from '../kubernetes/cluster.ts';
 import { deployModule } from '../operator.ts';
@@ -63,5 +63,7 @@ export async function setUpPlatform(real: WholePlatform): Promise<void> {
   await cluster.apply(...describeApp(listNodes(real).length));
   await listPods(real);
   // Its checks of RabbitMQ and ProxySQL fail, because this platform lacks them. An update must cope with such ports.
-  process.stdout.write(`deploy lb: ${describeOutcome(await deployModule(real, 'lb'))}\n`);
+  const paused = await deployModule(real, 'lb');
+  if (paused.status !== 'paused') throw new Error(`deploy lb: ${describeOutcome(paused)}`);
+  await real.when(await real.decide('operator', paused, 'abandon'), isOver);
 }
