@@ -5,7 +5,7 @@ Not run here, each needs more time or more than Node and redis-server:
   npm run test:browser   the demo's page in Chromium
   npm run test:chaos     crashes, attacks, floods, large fleets
   npm run test:fleet     each ability on real Debian hosts (root on Debian)
-  npm run test:long      all of that at length, for up to four hours
+  npm run test:long      all of that at length, for several hours
 Tests that need a missing program are skipped. To run them too:
   apt-get install curl jq python3-redis python3-pika python3-pymysql openssh-server zsh fish tcsh
   install micromamba, with which the tests fetch MinIO and Kubernetes from conda-forge

@@ -26,7 +26,7 @@ const FAILING_JOB = `${OURS} create cronjob mail --image=${REGISTRY}/pause:3.10.
   --dry-run=client -o yaml -- busybox false | sed 's/^      template:/      backoffLimit: 0\\n&/' | ${OURS} apply -f -`;
 
 /** Faults of the apps: how to inject and undo each, and the checks that must notice it. */
-export const listFaults = (balancer: () => Balancer): InjectedFault[] => [
+const listFaults = (balancer: () => Balancer): InjectedFault[] => [
   {
     title: 'a pod deleted, and no node that takes a new one',
     on: MASTER,

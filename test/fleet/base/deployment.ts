@@ -25,7 +25,7 @@ interface Changes {
   rollbackSeconds?: number;
 }
 
-export const inventoryModule = createInventory(MODULES);
+const inventoryModule = createInventory(MODULES);
 
 /** The module base with the ports of all modules, and without their locks, as it is alone here. */
 export function baseWith({ hosts, rollbackSeconds }: Changes = {}): Module {

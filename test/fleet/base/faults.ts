@@ -8,7 +8,7 @@ const filled = (blocks: number): string =>
 const emptied = 'umount /srv/small && rmdir /srv/small';
 
 /** Faults of the base: how to inject and undo each, and the checks that must notice it. */
-export const BASE_FAULTS: readonly InjectedFault[] = [
+const BASE_FAULTS: readonly InjectedFault[] = [
   {
     title: 'Docker stopped',
     on,
@@ -90,7 +90,7 @@ export const BASE_FAULTS: readonly InjectedFault[] = [
   },
 ];
 
-export const BASE_FIXTURES: readonly Fixture[] = [
+const BASE_FIXTURES: readonly Fixture[] = [
   { check: 'clock', test: 'test/modules/base/assess.test.ts', because: "a host's clock is its machine's" },
   { check: 'swap', test: 'test/modules/base/assess.test.ts', because: "swap that is on is the machine's" },
 ];
@@ -98,7 +98,7 @@ export const BASE_FIXTURES: readonly Fixture[] = [
 /** This rule makes a running host unreachable over SSH. */
 const closed = 'INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset';
 
-export const INVENTORY_FAULTS: readonly InjectedFault[] = [
+const INVENTORY_FAULTS: readonly InjectedFault[] = [
   {
     title: 'a host that refuses SSH',
     on,
@@ -122,7 +122,7 @@ export const INVENTORY_FAULTS: readonly InjectedFault[] = [
   },
 ];
 
-export const INVENTORY_FIXTURES: readonly Fixture[] = [
+const INVENTORY_FIXTURES: readonly Fixture[] = [
   { check: 'roles', test: 'test/modules/inventory/assess.test.ts', because: 'the worker reads it from servers.tsv' },
 ];
 

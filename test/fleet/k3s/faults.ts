@@ -4,7 +4,7 @@ const API = 'k3s kubectl';
 const NODES = '/api/v1/nodes/k8s-worker-02';
 
 /** Faults of K3s: how to inject and undo each, and the checks that must notice it. */
-export const FAULTS: readonly InjectedFault[] = [
+const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a master stopped',
     on: 'k8s-master-03',
@@ -56,7 +56,7 @@ export const FAULTS: readonly InjectedFault[] = [
 const test = 'test/modules/k3s/assess.test.ts';
 
 /** Checks that no fault on test hosts can change. */
-export const FIXTURES: readonly Fixture[] = [
+const FIXTURES: readonly Fixture[] = [
   { check: 'ingress', test, because: 'an outage of the ingress alone can only be simulated' },
 ];
 

@@ -59,7 +59,7 @@ const LARGE_WRITES = `create table erpnext.much (text longtext); ${"insert into 
 const on = 'maria-03';
 
 /** Faults of MariaDB, each injected as root on a node. */
-export const FAULTS: readonly InjectedFault[] = [
+const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node stopped',
     on,
@@ -186,7 +186,7 @@ export const FAULTS: readonly InjectedFault[] = [
   },
 ];
 
-export const FIXTURES: readonly Fixture[] = [
+const FIXTURES: readonly Fixture[] = [
   { check: 'bootstrap', test: 'test/fleet/mariadb/mariadb.test.ts', because: "a crash of all nodes can't be undone" },
   { check: 'connections', test: 'test/fleet/mariadb/incidents.test.ts', because: 'it is one of the incidents' },
 ];

@@ -5,7 +5,7 @@ export const DRIVE = '/opt/keybuzz/minio/data/drive1';
 const ENTRY = 's3\\.keybuzz\\.io';
 
 /** Faults of MinIO: how to inject and undo each, and the checks that must notice it. */
-export const FAULTS: readonly InjectedFault[] = [
+const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node stopped',
     on: 'minio-02',
@@ -52,7 +52,7 @@ export const FAULTS: readonly InjectedFault[] = [
 
 const test = 'test/modules/minio/assess.test.ts';
 
-export const FIXTURES: readonly Fixture[] = [
+const FIXTURES: readonly Fixture[] = [
   { check: 'one-cluster', test, because: 'all take one program from one mirror' },
   { check: 'disk', test, because: 'a full drive would fill the whole host' },
   { check: 'end-of-life', test, because: 'every MinIO version is at its end of life' },

@@ -159,7 +159,7 @@ export const FAULTS: readonly InjectedFault[] = [
   },
 ];
 
-export const FIXTURES: readonly Fixture[] = [
+const FIXTURES: readonly Fixture[] = [
   {
     check: 'dcs-supported',
     test: 'test/modules/postgresql/assess.test.ts',
@@ -178,7 +178,7 @@ export const FIXTURES: readonly Fixture[] = [
 ];
 
 /** The faults that have other effects with etcd3 than with RAFT. */
-export const ETCD_FAULTS: readonly InjectedFault[] = [
+const ETCD_FAULTS: readonly InjectedFault[] = [
   {
     title: 'an etcd stopped',
     on: 'replica',

@@ -33,7 +33,7 @@ const FORGET = admin('delete from monitor.mysql_server_galera_log where error is
 const on = 'proxysql-02';
 
 /** Faults of ProxySQL, each injected as root on a proxy or on a node behind it. */
-export const FAULTS: readonly InjectedFault[] = [
+const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a proxy stopped',
     on,

@@ -48,7 +48,7 @@ const filled = (blocks: number): string =>
 export const SINGLE_COPY = { make: evaluate(declared('fault-1', 1)), undo: evaluate(deleted('fault-1')) };
 
 /** Faults of RabbitMQ, each injected as root on a host; `follower` leads no queue. */
-export const FAULTS: readonly InjectedFault[] = [
+const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node stopped',
     on: 'follower',
@@ -123,7 +123,7 @@ export const FAULTS: readonly InjectedFault[] = [
 
 const test = 'test/modules/rabbitmq/assess.test.ts';
 
-export const FIXTURES: readonly Fixture[] = [
+const FIXTURES: readonly Fixture[] = [
   { check: 'partitions', test, because: 'nodes take a minute to notice a cut' },
   { check: 'feature-flags', test, because: 'a flag that is on stays on' },
 ];

@@ -130,7 +130,7 @@ export const FAULTS: readonly InjectedFault[] = [
   },
 ];
 
-export const FIXTURES: readonly Fixture[] = [
+const FIXTURES: readonly Fixture[] = [
   { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
 ];
 

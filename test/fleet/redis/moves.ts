@@ -1,6 +1,5 @@
-import type { RunState } from '../../../src/jobs/index.ts';
 import type { LiveDeployment } from '../deployment.ts';
-import { deployModule, runFailover, type FailoverResult, type FailoverOptions } from '../operator.ts';
+import { runFailover, type FailoverResult, type FailoverOptions } from '../operator.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -20,8 +19,6 @@ export const CREDENTIALS = {
 };
 
 export const HOSTS = [...Object.keys(SERVERS), ...Object.keys(PROXIES), PROBE_HOST];
-
-export const deploy = (real: LiveDeployment): Promise<RunState> => deployModule(real, 'redis');
 
 export const move = (
   real: LiveDeployment,

@@ -181,7 +181,7 @@ function ofProject(at: () => Surroundings): InjectedFault[] {
 }
 
 /** Faults in the project that somebody else causes, and exactly the checks that must notice each. */
-export const listFaults = (at: () => Surroundings): InjectedFault[] => [
+const listFaults = (at: () => Surroundings): InjectedFault[] => [
   ...ofProject(at),
   fault(
     'a backup host without protection',
