@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import { relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { projectFile } from '../../src/core/project-file.ts';
 import { prepareMachine } from '../fleet/host/needs.ts';
@@ -32,7 +33,7 @@ type SeededJob = Job & Pick<Result, 'seeds'>;
 async function describeCommit(): Promise<string> {
   const git = async (...args: string[]) => (await run(['git', '-C', projectFile(''), ...args])).stdout.trim();
   const commit = await git('rev-parse', '--short=8', 'HEAD');
-  const changes = await git('status', '--porcelain', '--', '.', `:!${RESULTS_FILE}`);
+  const changes = await git('status', '--porcelain', '--', '.', `:!${relative(projectFile(''), RESULTS_FILE)}`);
   return `${commit || 'unknown'}${changes === '' ? '' : '+'}`;
 }
 
