@@ -281,7 +281,7 @@ const DISK_PERCENT = { warn: 80, fail: 95 };
 
 const diskSpace = diskCheck('MinIO', DISK_PERCENT);
 
-/** Whether the other nodes have lost this node, whatever the reason is. */
+/** Whether the other MinIO nodes report this host's node as offline, for example because it is stopped or cut off. */
 function isAway({ views }: Cluster, host: Host): boolean {
   const others = views.filter((view) => view.host.name !== host.name);
   const seen = others.flatMap(({ known }) => known.servers ?? []).filter((peer) => matchesHost(host, peer.host));

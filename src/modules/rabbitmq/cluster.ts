@@ -141,7 +141,7 @@ function findCrashed(server: Server, servers: readonly Server[]): Finding | unde
     (other) => isRunning(other) && known['broker.unreachable']?.includes(other.host.name),
   );
   if (known.amqp !== true || known.broker === 'silent' || isPartitioned) return undefined;
-  // A stopped node has no view of the cluster.
+  // A stopped node can't report which nodes are running, so we only ask the nodes that are not stopped.
   const views = others.filter((other) => other.known.broker !== 'stopped').map((other) => other.known['broker.nodes']);
   const hasLeft =
     views.length > 0 && views.every((view) => view?.some(({ name, running }) => name === label && !running));
