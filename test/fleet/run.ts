@@ -28,10 +28,12 @@ async function main(): Promise<boolean> {
   await prepareMachine(tell);
   const args = process.argv.slice(2);
   if (args.length > 0) return runInOneFleet(args);
-  return runJobs(listCiJobs(), abortOnInterrupt(), ({ hasPassed, log }) => {
+  const jobs = listCiJobs();
+  const ended = await runJobs(jobs, abortOnInterrupt(), ({ result, log }) => {
     // A CI machine is gone before anybody can open the log file.
-    if (!hasPassed) process.stderr.write(readFileSync(log));
+    if (result !== 'passed') process.stderr.write(readFileSync(log));
   });
+  return ended.filter(({ result }) => result === 'passed').length === jobs.length;
 }
 
 const hasPassed = await main().catch((error: unknown) => {

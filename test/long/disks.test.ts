@@ -1,8 +1,9 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { hashFolders, withCached } from '../fleet/host/disks.ts';
+import { withCached } from '../fleet/host/disks.ts';
+import { until } from '../fleet/host/process.ts';
 import { describeWith } from '../helpers/tools.ts';
 
 describeWith('flock')('the cache of deployed disks', () => {
@@ -11,15 +12,19 @@ describeWith('flock')('the cache of deployed disks', () => {
   const script = () => join(directory, 'src/redis/deploy.sh');
 
   /** "Deploys" by copying the script to the disk, and returns what a test then finds on the disk. */
-  const boot = (afterCopy: () => void = () => undefined) =>
-    withCached(join(directory, 'redis'), () => hashFolders([join(directory, 'src')]), {
-      build(disks) {
-        builds += 1;
-        writeFileSync(join(disks, 'disk'), readFileSync(script()));
-        return Promise.resolve().then(afterCopy);
+  const boot = (afterCopy: () => unknown = () => undefined) =>
+    withCached(
+      join(directory, 'redis'),
+      { folders: [join(directory, 'src')], values: [] },
+      {
+        async build(disks) {
+          builds += 1;
+          writeFileSync(join(disks, 'disk'), readFileSync(script()));
+          await afterCopy();
+        },
+        use: (disks) => Promise.resolve(readFileSync(join(disks, 'disk'), 'utf8')),
       },
-      use: (disks) => Promise.resolve(readFileSync(join(disks, 'disk'), 'utf8')),
-    });
+    );
 
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'keybuzz-disks-'));
@@ -41,8 +46,15 @@ describeWith('flock')('the cache of deployed disks', () => {
   });
 
   it('is not used again if a script was changed during the build, even if that change is undone', async () => {
-    await boot(() => writeFileSync(script(), 'new'));
-    writeFileSync(script(), 'old');
+    await boot(async () => {
+      writeFileSync(script(), 'new');
+      // The kernel's clock for files only advances every few milliseconds.
+      const changedAt = statSync(script()).ctimeMs;
+      await until('the next tick', 1_000, () => {
+        writeFileSync(script(), 'old');
+        return Promise.resolve(statSync(script()).ctimeMs > changedAt || undefined);
+      });
+    });
     await boot();
     expect(builds).toBe(2);
   });

@@ -9,6 +9,8 @@ export interface Job {
   readonly name: string;
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
+  /** Replaces the runner's usual time limit. */
+  readonly limitMinutes?: number;
 }
 
 /** A failed test file may leave handles open that keep Jest from ending. A file that leaves any open fails. */
@@ -41,17 +43,36 @@ const IN_CI = [
   'ssh/untidy-host',
 ];
 
+/** The main file of a module takes it through its life: deploy, validate, failover, drill and remove. */
+const MAIN_FILES = [
+  'base/base',
+  'postgresql/postgresql',
+  'redis/redis',
+  'rabbitmq/rabbitmq',
+  'minio/minio',
+  'mariadb/mariadb',
+  'k3s/fake-k3s',
+].map((name) => `fleet/${name}`);
+
 /** A file belongs to each word of its path. These modules and abilities also need files that don't have their name. */
 const ALSO: Readonly<Record<string, readonly string[]>> = {
   inventory: ['fleet/base/base', 'enroll'],
-  proxysql: ['fleet/mariadb/mariadb'],
+  proxysql: ['fleet/mariadb/mariadb', 'fleet/mariadb/incidents'],
   k3s: ['kubernetes'],
-  lb: ['load-balancers', 'hetzner'],
+  lb: ['load-balancers', 'hetzner', 'fleet/all'],
   apps: ['release', 'releases'],
   release: ['releases'],
+  deploy: [...MAIN_FILES, 'fleet/all'],
+  validate: [...MAIN_FILES, 'fleet/all'],
+  remove: MAIN_FILES,
+  migrate: ['postgresql/incidents', 'volumes/postgresql', 'backup/postgresql/deployed'],
+  failover: [...MAIN_FILES, 'fleet/running', 'by-hand', 'redis/points', 'redis/refusals'],
+  drill: [...MAIN_FILES, 'fleet/running'],
   adopt: ['adopted', 'running', 'by-hand'],
-  restore: ['backup'],
-  repair: ['incidents'],
+  restore: ['backup', 'fleet/postgresql/postgresql'],
+  repair: ['incidents', 'fleet/faults'],
+  restart: ['fleet/faults', 'fleet/running', 'update/redis'],
+  update: ['fleet/faults', 'fleet/mariadb/mariadb'],
 };
 
 function runFile(name: string, environment: Job['environment']): Job {

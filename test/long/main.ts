@@ -6,7 +6,7 @@ import { prepareMachine } from '../fleet/host/needs.ts';
 import { must, run } from '../fleet/host/process.ts';
 import { listLongJobs, selectJobs, type Job } from './jobs.ts';
 import { changeResults, readResults, RESULTS_FILE, withCosts, type Result } from './results.ts';
-import { abortOnInterrupt, runJobs, tell } from './run-jobs.ts';
+import { abortOnInterrupt, LIMIT_MINUTES, runJobs, tell, type Ended } from './run-jobs.ts';
 import { estimateSeconds, longestFirst } from './schedule.ts';
 import { chooseSeeds, formatSeeds, parseSeeds } from './seeds.ts';
 
@@ -41,8 +41,10 @@ async function describeCommit(): Promise<string> {
 function withSeeds(job: Job, chosen: string | undefined): SeededJob {
   const weekly = chooseSeeds(job.name, Date.now());
   if (weekly === undefined) return { ...job, seeds: '-' };
-  const seeds = chosen ?? formatSeeds(weekly);
-  return { ...job, seeds, environment: { ...job.environment, KEYBUZZ_SEEDS: parseSeeds(seeds).join(',') } };
+  const seeds = chosen === undefined || chosen === '-' ? formatSeeds(weekly) : chosen;
+  const numbers = parseSeeds(seeds);
+  const environment = { ...job.environment, KEYBUZZ_SEEDS: numbers.join(',') };
+  return { ...job, seeds, environment, limitMinutes: LIMIT_MINUTES * Math.ceil(numbers.length / weekly.length) };
 }
 
 function formatList(jobs: readonly Job[], results: Map<string, Result>): string {
@@ -73,14 +75,13 @@ async function prepareDebian12(): Promise<void> {
   await must(['env', 'KEYBUZZ_FLEET_RELEASE=bookworm', 'npm', 'run', '--silent', 'fleet', '--', 'prepare']);
 }
 
-async function runAndRecord(jobs: readonly SeededJob[], isRecorded: boolean): Promise<boolean> {
+async function runAndRecord(jobs: readonly SeededJob[], isRecorded: boolean): Promise<Ended[]> {
   const commit = await describeCommit();
   const sorted = longestFirst(withCosts(jobs, readResults(RESULTS_FILE)));
   for (const { name, seeds } of jobs) if (seeds !== '-') tell(`${name} runs with --seeds=${seeds}.`);
-  return runJobs(sorted, abortOnInterrupt(), ({ name, hasPassed, seconds, cpuSeconds }) => {
+  return runJobs(sorted, abortOnInterrupt(), ({ name, result, seconds, cpuSeconds }) => {
     if (!isRecorded) return;
     const seeds = jobs.find((job) => job.name === name)?.seeds ?? '-';
-    const result = hasPassed ? 'passed' : 'failed';
     changeResults(RESULTS_FILE, (results) => results.set(name, { name, result, commit, seconds, cpuSeconds, seeds }));
   });
 }
@@ -110,10 +111,15 @@ async function main(): Promise<number> {
   }
   // A part of a file says nothing about the whole file, or about its duration.
   const isRecorded = filter.length === 0 && values.seeds === undefined;
+  // This comes first, so that --continue doesn't find the results of an older run if the preparation fails.
+  if (isRecorded) markPending(jobs, all);
   await prepareMachine(tell);
   if (jobs.some(({ environment }) => 'KEYBUZZ_FLEET_RELEASE' in environment)) await prepareDebian12();
-  if (isRecorded) markPending(jobs, all);
-  if (await runAndRecord(jobs, isRecorded)) return 0;
+  const ended = await runAndRecord(jobs, isRecorded);
+  const count = (wanted: Ended['result']) => ended.filter(({ result }) => result === wanted).length;
+  // -t matches no test in most files, but it must match a test in some file.
+  const excused = filter.length > 0 && count('passed') > 0 ? count('skipped') : 0;
+  if (count('passed') + excused === jobs.length) return 0;
   if (isRecorded) tell(`To run what has not passed: npm run test:long -- ${[...positionals, '--continue'].join(' ')}`);
   return 1;
 }

@@ -8,8 +8,8 @@ export const RESULTS_FILE = join(import.meta.dirname, 'results.tsv');
 
 const Row = z.object({
   name: z.string(),
-  /** `pending`: a run has selected the file, and has not finished it yet. */
-  result: z.enum(['passed', 'failed', 'pending']),
+  /** `pending`: a run has selected the file, and has not finished it yet. `skipped`: the file has run no test. */
+  result: z.enum(['passed', 'failed', 'skipped', 'pending']),
   commit: z.string(),
   seconds: z.coerce.number(),
   cpuSeconds: z.coerce.number(),

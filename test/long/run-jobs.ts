@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { appendFileSync, closeSync, mkdtempSync, openSync, readFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { projectFile } from '../../src/core/project-file.ts';
 import { closeGroup, inGroup } from '../fleet/host/host.ts';
 import { bringUp, takeDown } from '../fleet/host/lifecycle.ts';
@@ -15,13 +16,14 @@ import { runSideBySide, type Cost } from './schedule.ts';
 /** A job that has run, with what it has cost this time. */
 export interface Ended extends Cost {
   readonly name: string;
-  readonly hasPassed: boolean;
+  /** `skipped`: Jest has found no fault, but has run no test either. */
+  readonly result: 'passed' | 'failed' | 'skipped';
   /** The file with its output. */
   readonly log: string;
 }
 
 /** A job that takes longer hangs. Without a limit, it would keep the whole run from ending. */
-const LIMIT_MS = 90 * 60_000;
+export const LIMIT_MINUTES = 90;
 
 /** How many lines of a failed job's output the summary repeats. */
 const REPEATED_LINES = 40;
@@ -55,12 +57,19 @@ export async function runProgram(job: Job, fleet: FleetSettings, output: number,
   return code === 0;
 }
 
+/** Jest also ends well if it has skipped every test, so its summary must count at least one test that has passed. */
+export function judge(hasEndedWell: boolean, output: string): Ended['result'] {
+  if (!hasEndedWell) return 'failed';
+  return /^Tests:.* \d+ passed/m.test(stripVTControlCharacters(output)) ? 'passed' : 'skipped';
+}
+
 /** Runs a job in a fleet of its own, and leaves no process behind. A failure of the fleet is a failure of the job. */
 async function runJob(job: Job, fleet: FleetSettings, log: string, interrupt: AbortSignal): Promise<Ended> {
   const start = performance.now();
   const output = openSync(log, 'a');
-  const limit = AbortSignal.timeout(LIMIT_MS);
-  const ended = { name: job.name, log, hasPassed: false, cpuSeconds: 0 };
+  const { limitMinutes = LIMIT_MINUTES } = job;
+  const limit = AbortSignal.timeout(limitMinutes * 60_000);
+  const ended = { name: job.name, log, result: 'failed' as const, cpuSeconds: 0 };
   const clear = async () => {
     await takeDown(fleet, ignore);
     return closeGroup(fleet);
@@ -70,10 +79,10 @@ async function runJob(job: Job, fleet: FleetSettings, log: string, interrupt: Ab
     await clear();
     await bringUp(fleet, [], ignore);
     const measured = { ...job, argv: inGroup(fleet, job.argv) };
-    const hasPassed =
+    const hasEndedWell =
       !interrupt.aborted && (await runProgram(measured, fleet, output, AbortSignal.any([interrupt, limit])));
-    if (limit.aborted) appendFileSync(log, `\n● The file was stopped after ${LIMIT_MS / 60_000} min.\n`);
-    Object.assign(ended, { cpuSeconds: await clear(), hasPassed });
+    if (limit.aborted) appendFileSync(log, `\n● The file was stopped after ${limitMinutes} min.\n`);
+    Object.assign(ended, { cpuSeconds: await clear(), result: judge(hasEndedWell, readFileSync(log, 'utf8')) });
   } catch (error) {
     appendFileSync(log, `\n● ${String(error)}\n`);
   } finally {
@@ -82,8 +91,8 @@ async function runJob(job: Job, fleet: FleetSettings, log: string, interrupt: Ab
   return { ...ended, seconds: Math.round((performance.now() - start) / 1000) };
 }
 
-const describeEnd = ({ name, hasPassed, seconds, cpuSeconds }: Ended): string =>
-  `${hasPassed ? 'PASS' : 'FAIL'} ${name} (${seconds} s, ${cpuSeconds} s of CPU time)`;
+const describeEnd = ({ name, result, seconds, cpuSeconds }: Ended): string =>
+  `${result.toUpperCase()} ${name} (${seconds} s, ${cpuSeconds} s of CPU time)`;
 
 /** The start of Jest's messages about failed tests, which begin with ●. Without any, the end of the output. */
 function quoteFailure(log: string): string[] {
@@ -95,13 +104,13 @@ function quoteFailure(log: string): string[] {
 
 /**
  * Runs jobs side by side, and continues after a failure. Prints a line when a job starts and ends, and a summary. Calls
- * `onEnd` for each job that ends, unless `signal` has interrupted it. Resolves to whether all jobs have passed.
+ * `onEnd` for each job that ends, unless `signal` has interrupted it. Resolves to the jobs that have ended.
  */
 export async function runJobs(
   jobs: readonly (Job & Cost)[],
   signal: AbortSignal,
   onEnd: (ended: Ended) => void,
-): Promise<boolean> {
+): Promise<Ended[]> {
   // Otherwise each of the first jobs would build the program.
   await must(['npm', 'run', '--silent', '--prefix', projectFile(''), 'prepare']);
   const start = performance.now();
@@ -117,16 +126,18 @@ export async function runJobs(
     const fleet = fleetSettings({ ...process.env, KEYBUZZ_FLEET_NAME: `${fleetSettings().name}-${slot}` });
     const ended = await runJob(job, fleet, join(logs, `${job.name.replaceAll('/', '-')}.log`), signal);
     busy.delete(slot);
-    if (signal.aborted && !ended.hasPassed) return;
+    if (signal.aborted && ended.result === 'failed') return;
     all.push(ended);
     onEnd(ended);
     tell(`${describeEnd(ended)}, ${all.length} of ${jobs.length}`);
   });
-  const failed = all.filter(({ hasPassed }) => !hasPassed);
+  const [passed = [], failed = [], skipped = []] = ['passed', 'failed', 'skipped'].map((wanted) =>
+    all.filter(({ result }) => result === wanted),
+  );
   // Readers look at the end first, and often only the end of a long log is kept.
   for (const ended of failed) tell([`${describeEnd(ended)}: ${ended.log}`, ...quoteFailure(ended.log)].join('\n'));
-  const passed = all.length - failed.length;
   const minutes = Math.ceil((performance.now() - start) / 60_000);
-  tell(`${passed} passed, ${failed.length} failed, ${jobs.length - all.length} not run, in ${minutes} min.`);
-  return passed === jobs.length;
+  const counts = `${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped all their tests`;
+  tell(`${counts}, ${jobs.length - all.length} not run, in ${minutes} min.`);
+  return all;
 }

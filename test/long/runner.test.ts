@@ -7,6 +7,7 @@ import { MODULES } from '../../src/modules/index.ts';
 import { drawIncidents, FAULT_NAMES } from '../fleet/faults/sequence.ts';
 import { listCiJobs, listLongJobs, selectJobs, type Job } from './jobs.ts';
 import { changeResults, readResults, RESULTS_FILE, type Result } from './results.ts';
+import { judge } from './run-jobs.ts';
 import { estimateSeconds, runSideBySide } from './schedule.ts';
 import { chooseSeeds, formatSeeds, parseSeeds } from './seeds.ts';
 
@@ -25,6 +26,14 @@ describe('the files of test:long', () => {
 
   it('have a share for every module', () => {
     for (const { name } of MODULES) expect(select(name).join()).toMatch(/fleet\/|flow\//);
+  });
+
+  it("have a share on booted hosts for each of the modules' operations", () => {
+    for (const verb of new Set(
+      MODULES.flatMap(({ operations }) => Object.keys(operations).map((name) => name.replace(/ --.*/, ''))),
+    )) {
+      expect([verb, select(verb).join()]).toEqual([verb, expect.stringContaining('fleet/')]);
+    }
   });
 
   it('belong to each word of their path, and not to a part of a word', () => {
@@ -118,6 +127,12 @@ describe('the results', () => {
     writeFileSync(file, '<<<<<<< HEAD\n', { flag: 'a' });
     expect(() => readResults(file)).toThrow('has a damaged line. Delete it: <<<<<<< HEAD');
     rmSync(directory, { recursive: true });
+  });
+
+  it('call a file passed only if it has run a test', () => {
+    expect(judge(true, 'Tests:       2 skipped, 1 passed, 3 total')).toBe('passed');
+    expect(judge(true, 'Test Suites: 1 passed, 1 total\nTests:       3 skipped, 3 total')).toBe('skipped');
+    expect(judge(false, 'Tests:       3 passed, 3 total')).toBe('failed');
   });
 
   it('in the repository can be read', () => {

@@ -1,4 +1,4 @@
-import { drawIncidents } from '../fleet/faults/sequence.ts';
+import { drawIncidents, needsSshIfAdopted } from '../fleet/faults/sequence.ts';
 
 /** Each week, a file gets the next `count` of the seeds from 1 to `last`. */
 interface Rotation {
@@ -27,9 +27,7 @@ function rotate({ count, last }: Rotation, week: number): number[] {
 
 /** The one of a week's three seeds that the adopted service gets. The deployed service gets the other two. */
 function chooseAdoptedSeed(service: string, week: number): number | undefined {
-  // An adopted RabbitMQ node with an empty disk needs SSH: see the module's README.
-  const isPossible = (seed: number) =>
-    service !== 'rabbitmq' || drawIncidents(seed).every(({ fault }) => fault !== 'empty disk');
+  const isPossible = (seed: number) => !drawIncidents(seed).some((incident) => needsSshIfAdopted(service, incident));
   const seeds = rotate(FAULTS, week).filter(isPossible);
   return seeds[Math.floor(week / (FAULTS.last / FAULTS.count)) % seeds.length];
 }

@@ -29,6 +29,11 @@ export interface Incident {
   hurried?: { verb: 'restart' | 'reboot' | 'failover' | 'deploy'; node: NodeIndex; when: 'during' | 'after' };
 }
 
+/** An adopted RabbitMQ node with an empty disk needs SSH: see the module's README. */
+export function needsSshIfAdopted(service: string, { fault }: Incident): boolean {
+  return service === 'rabbitmq' && fault === 'empty disk';
+}
+
 const INCIDENTS_PER_SEED = 4;
 
 function shuffle<T>(items: readonly T[], random: Random): T[] {

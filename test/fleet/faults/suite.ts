@@ -10,7 +10,7 @@ import { openCluster, type Cluster, type Node } from './cluster.ts';
 import { follow, offersRepair, recover, runCommand } from './commands.ts';
 import { FAULTS, isExpectedFor } from './faults.ts';
 import { awaitVerdict, createJudge, type Judge, type Verdict } from './judge.ts';
-import { drawIncidents, findDeck, type FaultName, type Incident } from './sequence.ts';
+import { drawIncidents, findDeck, needsSshIfAdopted, type FaultName, type Incident } from './sequence.ts';
 import type { Target } from './targets.ts';
 import { listMade, rollWitnessed } from '../update/results.ts';
 import { listOldCode, offerUpdates } from '../update/offers.ts';
@@ -188,10 +188,12 @@ function describeRolling(getCluster: () => Promise<Cluster>, itInTurn: ReturnTyp
 export function describeSeeds(target: Target): void {
   const layout = target.adoptedData === undefined ? 'deployed' : 'adopted';
   const seeds = readSeeds(1, 3);
+  const draw = (seed: number) =>
+    drawIncidents(seed).filter((incident) => layout === 'deployed' || !needsSshIfAdopted(target.name, incident));
   describeLong(`${layout} ${target.name}`, () => {
     const getCluster = shareCluster(target);
     // Both layouts have seeds from the same deck, so they agree on whose turn it is.
     if (target.name !== 'redis') describeRolling(getCluster, takeTurns(layout, seeds.map(findDeck)));
-    testSequences(target, Object.fromEntries(seeds.map((seed) => [`seed ${seed}`, drawIncidents(seed)])), getCluster);
+    testSequences(target, Object.fromEntries(seeds.map((seed) => [`seed ${seed}`, draw(seed)])), getCluster);
   });
 }

@@ -16,38 +16,51 @@ import { DEBIAN, fleetSettings } from './settings.ts';
  */
 const SOURCES = ['src', 'dist', 'inventory', 'test/fleet', 'test/helpers'];
 
-/** A hash of the names and contents of all files in these folders, except for test files. */
-export function hashFolders(folders: readonly string[]): string {
-  const hash = createHash('sha256');
+/** What the content of a cached directory depends on. */
+export interface Inputs {
+  /** All files in these folders count, except for test files. */
+  readonly folders: readonly string[];
+  readonly values: readonly unknown[];
+}
+
+function listFiles(folder: string): string[] {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
+  return names.filter((name) => !name.endsWith('.test.ts') && statSync(join(folder, name)).isFile());
+}
+
+function hashInputs({ folders, values }: Inputs): string {
+  const hash = createHash('sha256').update(JSON.stringify(values));
   for (const folder of folders) {
-    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
-    for (const name of names.filter((one) => !one.endsWith('.test.ts'))) {
-      const path = join(folder, name);
-      if (statSync(path).isFile()) hash.update(`${name}\0`).update(readFileSync(path));
-    }
+    for (const name of listFiles(folder)) hash.update(`${name}\0`).update(readFileSync(join(folder, name)));
   }
   return hash.digest('hex');
 }
 
+/** Unlike the hash, this text also differs after a change that was undone, such as `git stash` and `git stash pop`. */
+function readChangeTimes({ folders }: Inputs): string {
+  return folders.flatMap((folder) => listFiles(folder).map((name) => statSync(join(folder, name)).ctimeMs)).join();
+}
+
 /**
- * Calls `use` with a directory that `build` has filled. `build` only runs if the directory wasn't built under the key
- * that `readKey` returns now. Other processes that need the same directory wait meanwhile.
+ * Calls `use` with a directory that `build` has filled. `build` only runs if the directory wasn't built from the same
+ * inputs. Other processes that need the same directory wait meanwhile.
  */
 export function withCached<T>(
   directory: string,
-  readKey: () => string,
+  inputs: Inputs,
   { build, use }: Record<'build', (directory: string) => Promise<void>> & { use: (directory: string) => Promise<T> },
 ): Promise<T> {
   return withLock(`${directory}.lock`, async () => {
     const keyFile = join(directory, 'key');
-    const key = readKey();
+    const changeTimes = readChangeTimes(inputs);
+    const key = hashInputs(inputs);
     if (!existsSync(keyFile) || readFileSync(keyFile, 'utf8') !== key) {
       await rm(keyFile, { force: true });
       await rm(directory, { recursive: true, force: true });
       await mkdir(directory);
       await build(directory);
       // If somebody has edited a script during the build, nobody knows which version is on the disks.
-      if (readKey() === key) await writeFile(keyFile, key);
+      if (readChangeTimes(inputs) === changeTimes) await writeFile(keyFile, key);
     }
     return use(directory);
   });
@@ -61,9 +74,8 @@ export async function withDisks<T>(name: string, work: Parameters<typeof withCac
   const settings = fleetSettings();
   const image = await ensureImage(settings, () => undefined);
   const today = new Date().toISOString().slice(0, 10);
-  const readKey = () =>
-    JSON.stringify([hashFolders(SOURCES.map(projectFile)), image, today, process.env.KEYBUZZ_REAL_ARTIFACTS]);
-  return withCached(join(settings.cacheDir, 'disks', `${DEBIAN.codename}-${name}`), readKey, work);
+  const inputs = { folders: SOURCES.map(projectFile), values: [image, today, process.env.KEYBUZZ_REAL_ARTIFACTS] };
+  return withCached(join(settings.cacheDir, 'disks', `${DEBIAN.codename}-${name}`), inputs, work);
 }
 
 /** Shuts these hosts down one after the other, and copies the disk of each to `<directory>/<host>`. */

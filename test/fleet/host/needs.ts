@@ -51,8 +51,8 @@ const INOTIFY_LIMIT = '/proc/sys/fs/inotify/max_user_instances';
 const INOTIFY_WANTED = 8192; // a host uses about 10; Debian's default of 128 is enough for 12 hosts
 
 /** Raises the machine's limit of inotify instances for many systemds, and saves the old value (idempotent). */
-export function raiseInotify(INOTIFY_LIMITs: FleetSettings): void {
-  const savedFile = join(INOTIFY_LIMITs.stateRoot, 'inotify-before');
+export function raiseInotify(settings: FleetSettings): void {
+  const savedFile = join(settings.stateRoot, 'inotify-before');
   const now = readFileSync(INOTIFY_LIMIT, 'utf8').trim();
   if (Number(now) >= INOTIFY_WANTED) return;
   if (!existsSync(savedFile)) writeFileSync(savedFile, now);
@@ -60,8 +60,8 @@ export function raiseInotify(INOTIFY_LIMITs: FleetSettings): void {
 }
 
 /** Restores the limit; called when the machine's last fleet is down. */
-export function restoreInotify(INOTIFY_LIMITs: FleetSettings): void {
-  const savedFile = join(INOTIFY_LIMITs.stateRoot, 'inotify-before');
+export function restoreInotify(settings: FleetSettings): void {
+  const savedFile = join(settings.stateRoot, 'inotify-before');
   if (!existsSync(savedFile)) return;
   writeFileSync(INOTIFY_LIMIT, readFileSync(savedFile, 'utf8'));
   rmSync(savedFile);

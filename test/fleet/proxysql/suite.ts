@@ -9,6 +9,7 @@ import { itLong } from '../../long/options.ts';
 import { OWN_TABLES, servers, readStatus } from '../mariadb/cluster.ts';
 import { command, interrupt, planLosses, runFailover, type FailoverResult } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
+import { listMade, roll } from '../update/results.ts';
 import { ask as askThrough, CANARIES, client, proxies, type Proxy } from './cluster.ts';
 import { PROXYSQL_TABLE } from './faults.ts';
 
@@ -154,6 +155,13 @@ export function describeProxysql(open: () => LiveDeployment): void {
       const writer = await ask('proxysql-01', 'select @@wsrep_node_name');
       const checks = await interrupt(real, 'proxysql', `restart ${writer} mariadb`);
       expect(checks).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
+    });
+
+    itLong('updates the proxies in turn, and reboots each once', async () => {
+      await untilHealthy();
+      for (const host of proxies) await on(host, 'touch /run/reboot-required');
+      const made = listMade(await roll(real, 'update proxysql'));
+      expect(made.filter((change) => change.endsWith('rebooted'))).toHaveLength(proxies.length);
     });
 
     itLong('survives a killed writer and then a killed proxy without losing a write', async () => {
