@@ -89,7 +89,7 @@ export const mariadb = defineCluster({
       on: servers,
       timeoutSeconds: 300,
     },
-    // The allowlist is updated before any node joins, because a new node is not on the list yet. A node that bootstraps the cluster makes the list by itself.
+    // The running nodes get the allowlist before any node joins, because a new node is not on their lists yet.
     {
       id: 'allowlist',
       title: "Admit only the cluster's nodes",

@@ -27,7 +27,8 @@ describe('a deployed Galera without base, and a MariaDB on another host', () => 
     await real.close();
   });
 
-  const readAllowlist = () => askRoot(real, 'maria-02', 'select ip from mysql.wsrep_allowlist order by ip');
+  const readAllowlist = (host: (typeof servers)[number] = 'maria-02') =>
+    askRoot(real, host, 'select ip from mysql.wsrep_allowlist order by ip');
   const OWN_NODES = Object.values(SERVERS).join('\n');
 
   /** Deploys with a worker whose inventory differs from the repository's. */
@@ -64,19 +65,15 @@ describe('a deployed Galera without base, and a MariaDB on another host', () => 
     expect(await joinAsForeignNode(real, FOREIGN)).toBe('refused');
   });
 
-  it('stays closed when all nodes have stopped and the cluster is bootstrapped again', async () => {
+  it('admits an address that is added to mariadb.otherNodes while all nodes are stopped, until it is removed there', async () => {
     for (const host of servers) await onHost(real, host, 'systemctl stop mariadb');
-    expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
-    expect(await readAllowlist()).toBe(OWN_NODES);
-  });
-
-  it('admits the addresses in mariadb.otherNodes, until they are removed there', async () => {
     const platform = parsePlatform(`mariadb: { gcache: 128M, otherNodes: [${FOREIGN_ADDRESS}] }`, 'platform.yaml');
     expect(await deployWith((inventory) => ({ ...inventory, platform }))).toBe(HEALTHY);
+    for (const host of servers) expect(await readAllowlist(host)).toBe(`${FOREIGN_ADDRESS}\n${OWN_NODES}`);
     expect(await joinAsForeignNode(real, FOREIGN)).toBe('joined');
     await onHost(real, FOREIGN, 'systemctl stop mariadb');
     expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
-    expect(await readAllowlist()).toBe(OWN_NODES);
+    for (const host of servers) expect(await readAllowlist(host)).toBe(OWN_NODES);
   });
 
   it('admits a host that replaces a lost node in the inventory, and no longer that node', async () => {

@@ -66,6 +66,7 @@ function run(script: string, mode: 'check' | 'apply' | 'read', body = '', inputs
     mariadb_packages() { :; }
     mariadb_files() { :; }
     is_our_mariadb() { true; }
+    has_allowlist() { true; }
     listens() { false; }
     is_copying() { false; }
     port_state() { printf closed; }

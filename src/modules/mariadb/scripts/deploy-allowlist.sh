@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh accounts.sh server.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh accounts.sh server.sh allowlist.sh
 #
-# Purpose: let a running cluster admit only the addresses in ALLOWLIST. A running node ignores the setting wsrep_allowlist,
-#          which only fills the table mysql.wsrep_allowlist when the cluster is bootstrapped.
-# Changes: that table, which Galera replicates.
+# Purpose: let this node admit only the addresses in ALLOWLIST, if it is running.
+# Changes: its table mysql.wsrep_allowlist.
 
 # require_no_other_node: the list only stops new connections, so a node that is missing from it would drop out much later.
 require_no_other_node() {
@@ -21,17 +20,9 @@ require_no_other_node() {
 }
 
 main() {
-  local list rows
-  if ! is_our_mariadb || ! is_synced; then return 0; fi
-  printf -v list "'%s'," "${ALLOWLIST[@]}"
-  printf -v rows "('%s')," "${ALLOWLIST[@]}"
-  as_root "set session wsrep_sync_wait = 1; select count(*), coalesce(sum(ip in (${list%,})), 0) from mysql.wsrep_allowlist"
-  if [[ $ROWS == "${#ALLOWLIST[@]}"$'\t'"${#ALLOWLIST[@]}" ]]; then return 0; fi
+  if ! is_our_mariadb || ! is_synced || has_allowlist; then return 0; fi
   require_no_other_node
-  change setting galera:allowlist "${ALLOWLIST[*]}, without a restart"
-  if ! applying; then return 0; fi
-  # One transaction, since an empty table admits everybody.
-  as_root "begin; delete from mysql.wsrep_allowlist; insert into mysql.wsrep_allowlist (ip) values ${rows%,}; commit"
+  write_allowlist
 }
 
 main "$@" </dev/null

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh accounts.sh server.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh accounts.sh server.sh allowlist.sh
 #
 # Purpose: make this host a synced node with our configuration.
 # Changes: our configuration, the data directory, the unit enabled; MariaDB started if it is stopped, and restarted if its
 #          configuration changed in a way that needs it. An empty or outdated node receives a copy of the data (SST).
+#          A node that was stopped gets the current allowlist.
 
 # For the first copy of a large database; must stay below the step's timeout.
 COPY_SECONDS=1500
@@ -98,6 +99,7 @@ main() {
   if applying && ! wait_for "$UPGRADE_SECONDS" is_upgraded; then
     fail "mariadb-upgrade is still running after $UPGRADE_SECONDS s." "See show processlist on this node, then resume."
   fi
+  if applying && ! has_allowlist; then write_allowlist; fi
   clear_pending "$MARIADB_UNIT"
 }
 
