@@ -46,7 +46,8 @@ ask_root() {
   if [[ -n $password ]]; then
     run_mariadb "$password" -u root
   else
-    run_mariadb '' --no-defaults -u root -S "$MARIADB_SOCKET"
+    # TLS protects nothing on a socket, and its handshake costs more than most of our queries.
+    run_mariadb '' --no-defaults --skip-ssl -u root -S "$MARIADB_SOCKET"
   fi
 }
 
