@@ -22,6 +22,8 @@ make_base() {
     getty.target networking.service systemd-networkd-wait-online.service; do
     masks+=("$unit")
   done
+  # The hosts can't reach any public server. Some clients, such as MariaDB's, parse every public authority at each start.
+  local keep_one_authority="sed -i '/ISRG_Root_X1/!s/^mozilla/!&/' /etc/ca-certificates.conf; update-ca-certificates --fresh"
   rm -rf "$target.partial"
   sources "$mirror" | mmdebstrap --quiet --mode=root --variant=minbase --format=directory \
     --include="${packages// /,}" --aptopt='Acquire::Retries "5"' \
@@ -30,6 +32,7 @@ make_base() {
     --customize-hook="sync-in '$here/root' /" \
     --customize-hook="chroot \"\$1\" systemctl enable fleet-sysctl.service" \
     --customize-hook="chroot \"\$1\" systemctl mask ${masks[*]}" \
+    --customize-hook="chroot \"\$1\" sh -ec \"$keep_one_authority\" >/dev/null" \
     --customize-hook="rm -f \"\$1\"/etc/ssh/ssh_host_* \"\$1\"/etc/machine-id \"\$1\"/etc/hostname \"\$1\"/etc/resolv.conf" \
     --customize-hook="echo 'deb [trusted=yes] file:/srv/repo ./' >\"\$1\"/etc/apt/sources.list" \
     --customize-hook="mkdir -p \"\$1\"/srv/repo" \
