@@ -46,19 +46,26 @@ export function findDeck(seed: number): number {
   return Math.floor(((seed - 1) * INCIDENTS_PER_SEED) / FAULT_NAMES.length);
 }
 
-/** The incidents of a seed, from 1. Faults are dealt like cards, so seeds 1 to 3 have them all, and so do 4 to 6. */
+function drawHurried(random: Random): NonNullable<Incident['hurried']> {
+  return {
+    verb: random.pick(['restart', 'reboot', 'failover', 'deploy']),
+    node: random.pick([0, 1, 2]),
+    when: random.pick(['during', 'during', 'after']),
+  };
+}
+
+/**
+ * The incidents of a seed, from 1. Faults are dealt like cards, so seeds 1 to 3 have them all, and so do 4 to 6. Every
+ * second incident has a command that is typed in a hurry.
+ */
 export function drawIncidents(seed: number): Incident[] {
   const dealt = (seed - 1) * INCIDENTS_PER_SEED;
   const deck = shuffle(FAULT_NAMES, createRandom(findDeck(seed)));
   const random = createRandom(seed);
-  return deck.splice(dealt % deck.length, INCIDENTS_PER_SEED).map((fault) => ({
-    fault,
-    node: random.pick([0, 0, 0, 1, 2]),
-    killsAnother: random.oneIn(6) && fault !== 'power failure of all',
-    hurried: {
-      verb: random.pick(['restart', 'reboot', 'failover', 'deploy']),
-      node: random.pick([0, 1, 2]),
-      when: random.pick(['during', 'during', 'after']),
-    },
-  }));
+  return deck.splice(dealt % deck.length, INCIDENTS_PER_SEED).map((fault, position) => {
+    const node = random.pick<NodeIndex>([0, 0, 0, 1, 2]);
+    const killsAnother = random.oneIn(6) && fault !== 'power failure of all';
+    const hurried = drawHurried(random);
+    return { fault, node, killsAnother, ...((seed + position) % 2 === 0 && { hurried }) };
+  });
 }
