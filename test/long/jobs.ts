@@ -25,15 +25,15 @@ const ON_DEBIAN_12 = ['fleet/update/base', 'fleet/update/host', 'fleet/update/re
 /** CI runs these files on booted hosts: each ability once. The order is by duration, longest first. */
 const IN_CI = [
   'postgresql/postgresql',
-  'releases/release',
   'backup/recovery',
+  'releases/release',
+  'base/base',
+  'package/first-day',
   'mariadb/mariadb',
-  'rabbitmq/rabbitmq',
   'redis/redis',
   'faults/redis-fixed',
-  'package/first-day',
+  'rabbitmq/rabbitmq',
   'minio/minio',
-  'base/base',
   'running/services',
   'update/host',
   'running/urls',
@@ -99,13 +99,13 @@ export async function listLongJobs(): Promise<Job[]> {
 
 /**
  * The jobs of `npm run test:fleet`, in the order in which to start them. CI's tests wait less than the long tests of the
- * same files, so the recorded costs don't apply. Each job gets one core.
+ * same files, so the recorded costs don't apply. A job waits for about half of its time, so three fit on two cores.
  */
 export function listCiJobs(): (Job & Cost)[] {
   return IN_CI.map((name) => ({
     ...runFile(`fleet/${name}`, { KEYBUZZ_SUITE: 'fleet' }),
     seconds: 100,
-    cpuSeconds: 85,
+    cpuSeconds: 55,
   }));
 }
 
