@@ -7,16 +7,19 @@ import { Redis } from 'ioredis';
 
 const { KEYBUZZ_TEST_DIE: order = '', KEYBUZZ_TEST_POINTS: file } = process.env;
 const [when, number] = order.split(':');
-/** Sequence number of locks.taken, once this process wrote it. */
-let first = Number.POSITIVE_INFINITY;
+/** The key of the run's log and the sequence number of locks.taken, once this process has written that event. */
+let first;
 
 /** The first and last number of what a command appends; undefined: nothing that is numbered. */
 function listEventNumbers({ name, args }) {
   if (name !== 'eval') return undefined;
   const texts = args.filter((value) => typeof value === 'string' && value.startsWith('{"seq":'));
   const events = texts.map((text) => JSON.parse(text));
-  for (const { seq, body } of events) if (body.type === 'locks.taken') first = seq;
-  const [from, to] = [events[0], events.at(-1)].map((event) => event?.seq - first + 1);
+  const key = args[2];
+  for (const { seq, body } of events) if (body.type === 'locks.taken') first = { key, seq };
+  // The entries of the audit log have sequence numbers too.
+  if (first === undefined || key !== first.key) return undefined;
+  const [from, to] = [events[0], events.at(-1)].map((event) => event?.seq - first.seq + 1);
   return to >= 1 ? { from, to } : undefined;
 }
 
