@@ -13,7 +13,10 @@ export interface Job {
   readonly limitMinutes?: number;
 }
 
-/** A failed test file may leave handles open that keep Jest from ending. A file that leaves any open fails. */
+/**
+ * `--forceExit` ends Jest even if a failed file has left a connection open. The option hides no leak, because a separate
+ * check fails every file that leaves a handle open.
+ */
 export const JEST = [process.execPath, projectFile('node_modules/jest/bin/jest.js'), '--forceExit'];
 
 /** The suites of jest.config.js whose files are jobs. */
@@ -54,7 +57,7 @@ const MAIN_FILES = [
   'k3s/fake-k3s',
 ].map((name) => `fleet/${name}`);
 
-/** A file belongs to each word of its path. These modules and abilities also need files that don't have their name. */
+/** An argument selects each file whose path contains it as a word. These arguments also select further files. */
 const ALSO: Readonly<Record<string, readonly string[]>> = {
   inventory: ['fleet/base/base', 'enroll'],
   proxysql: ['fleet/mariadb/mariadb', 'fleet/mariadb/incidents'],
@@ -98,8 +101,8 @@ export async function listLongJobs(): Promise<Job[]> {
 }
 
 /**
- * The jobs of `npm run test:fleet`, in the order in which to start them. CI's tests wait less than the long tests of the
- * same files, so the recorded costs don't apply. A job waits for about half of its time, so three fit on two cores.
+ * The jobs of `npm run test:fleet`, in the order in which to start them. CI runs only some tests of each file, so the
+ * durations in results.tsv don't apply. Each job uses about half a core, so three jobs run at once on two cores.
  */
 export function listCiJobs(): (Job & Cost)[] {
   return IN_CI.map((name) => ({
@@ -116,8 +119,8 @@ function hasWords(name: string, words: string): boolean {
 }
 
 /**
- * Selects the jobs that prove these modules or abilities (`redis`, `backup`), or that have these paths. Without any
- * word, it selects all jobs. Throws for a word that selects nothing.
+ * Selects the jobs that test these modules or abilities (`redis`, `backup`), or that have these paths. For an empty
+ * list, it selects all jobs. Throws for a word that selects nothing.
  */
 export function selectJobs<T extends Pick<Job, 'name'>>(jobs: readonly T[], words: readonly string[]): T[] {
   const selected = words.flatMap((word) => {

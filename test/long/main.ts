@@ -13,9 +13,10 @@ import { chooseSeeds, formatSeeds, parseSeeds } from './seeds.ts';
 const USAGE = `Usage: npm run test:long -- [MODULE | ABILITY | PATH ...] [OPTIONS]
 Runs all slow tests, or those of a module (redis), an ability (backup) or a path. It needs root on Debian.
   --list         prints the files with their last results and durations, and runs nothing
-  --continue     skips the files that have passed since the last start without --continue
-  --seeds=2,7    replaces this week's seeds; a range is written as 31-200. Nothing is recorded
-  -t TEXT        runs only the tests whose names match, and records nothing
+  --continue     runs only the files whose last result is not 'passed'
+  --seeds=2,7    replaces this week's seeds; a range is written as 31-200
+  -t TEXT        runs only the tests whose names match
+The results are saved in test/long/results.tsv, except with --seeds or -t.
 `;
 
 const OPTIONS = {
@@ -37,7 +38,7 @@ async function describeCommit(): Promise<string> {
   return `${commit || 'unknown'}${changes === '' ? '' : '+'}`;
 }
 
-/** Gives a job that has seeds those of this week, unless others are `chosen`, as in `--seeds`. */
+/** Adds this week's seeds to a job that uses seeds. `chosen`, such as `2,7`, replaces this week's seeds. */
 function withSeeds(job: Job, chosen: string | undefined): SeededJob {
   const weekly = chooseSeeds(job.name, Date.now());
   if (weekly === undefined) return { ...job, seeds: '-' };
@@ -120,7 +121,8 @@ async function main(): Promise<number> {
   // -t matches no test in most files, but it must match a test in some file.
   const excused = filter.length > 0 && count('passed') > 0 ? count('skipped') : 0;
   if (count('passed') + excused === jobs.length) return 0;
-  if (isRecorded) tell(`To run what has not passed: npm run test:long -- ${[...positionals, '--continue'].join(' ')}`);
+  if (isRecorded)
+    tell(`To run the files that have not passed: npm run test:long -- ${[...positionals, '--continue'].join(' ')}`);
   return 1;
 }
 

@@ -16,13 +16,13 @@ import { runSideBySide, type Cost } from './schedule.ts';
 /** A job that has run, with what it has cost this time. */
 export interface Ended extends Cost {
   readonly name: string;
-  /** `skipped`: Jest has found no fault, but has run no test either. */
+  /** `skipped`: no test has failed, but no test has run either. */
   readonly result: 'passed' | 'failed' | 'skipped';
   /** The file with its output. */
   readonly log: string;
 }
 
-/** A job that takes longer hangs. Without a limit, it would keep the whole run from ending. */
+/** The runner stops a job after this many minutes, because the job probably hangs. */
 export const LIMIT_MINUTES = 90;
 
 /** How many lines of a failed job's output the summary repeats. */
@@ -49,7 +49,7 @@ export async function runProgram(job: Job, fleet: FleetSettings, output: number,
   const [program = '', ...args] = job.environment.KEYBUZZ_SUITE === 'fleet' ? inNamespace(fleet.name, argv) : argv;
   const env = { ...process.env, ...job.environment, KEYBUZZ_FLEET_NAME: fleet.name };
   const child = spawn(program, args, { cwd: projectFile(''), stdio: ['ignore', output, output], env });
-  // Ctrl-C doesn't reach another session, so pass it on to the program and everything that it has started.
+  // The program runs in its own session (setsid), so it doesn't get Ctrl-C. Send SIGTERM to its process group.
   const stop = () => child.pid !== undefined && process.kill(-child.pid, 'SIGTERM');
   signal.addEventListener('abort', stop);
   const [code] = (await once(child, 'close')) as [number | null];
@@ -57,7 +57,7 @@ export async function runProgram(job: Job, fleet: FleetSettings, output: number,
   return code === 0;
 }
 
-/** Jest also ends well if it has skipped every test, so its summary must count at least one test that has passed. */
+/** Jest exits with code 0 even if it has skipped every test, so its summary must also count a test that has passed. */
 export function judge(hasEndedWell: boolean, output: string): Ended['result'] {
   if (!hasEndedWell) return 'failed';
   return /^Tests:.* \d+ passed/m.test(stripVTControlCharacters(output)) ? 'passed' : 'skipped';

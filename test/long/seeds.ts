@@ -15,7 +15,7 @@ const ROTATIONS: readonly (Rotation & { readonly files: RegExp })[] = [
   { files: /^fleet\/backup\/(?!k3s)\w+\/(?:deployed|adopted|rabbitmq|minio)$/, count: 1, last: 2 },
 ];
 
-/** Three seeds in a row have all twelve faults. */
+/** Each seed injects four faults. Seeds 1-3 together inject all twelve, and so do 4-6, 7-9 and 10-12. */
 const FAULTS: Rotation = { count: 3, last: 12 };
 
 const WEEK_MS = 7 * 24 * 3_600_000;

@@ -36,7 +36,7 @@ function hashInputs({ folders, values }: Inputs): string {
   return hash.digest('hex');
 }
 
-/** Unlike the hash, this text also differs after a change that was undone, such as `git stash` and `git stash pop`. */
+/** The ctimes of all input files. Unlike the hash, they also reveal an edit that was undone, as by `git stash pop`. */
 function readChangeTimes({ folders }: Inputs): string {
   return folders.flatMap((folder) => listFiles(folder).map((name) => statSync(join(folder, name)).ctimeMs)).join();
 }
@@ -68,7 +68,8 @@ export function withCached<T>(
 
 /**
  * Calls `use` with the directory of the cached disks of this name. `build` fills that directory with {@link saveDisks}.
- * It runs again after any change to the code or the image, and once a day, because certificates and logs age.
+ * `build` runs again after any change to the code or the hosts' image. `build` also runs once a day, because
+ * certificates and logs age.
  */
 export async function withDisks<T>(name: string, work: Parameters<typeof withCached<T>>[2]): Promise<T> {
   const settings = fleetSettings();

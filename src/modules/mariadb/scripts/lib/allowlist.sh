@@ -2,7 +2,7 @@
 # needs: lib.sh accounts.sh
 #
 # Purpose: keep this node's table mysql.wsrep_allowlist equal to ALLOWLIST. A running node reads only that table. The setting
-#          wsrep_allowlist only fills the table of a node that bootstraps the cluster, and Galera does not replicate that.
+#          wsrep_allowlist only fills the table of a node that bootstraps the cluster, and Galera does not replicate these rows.
 #          So the tables may differ. A replicated change could then fail on one node, and Galera would exclude that node.
 #          Therefore each node writes its own table.
 # Inputs: ALLOWLIST, the addresses that may join.
