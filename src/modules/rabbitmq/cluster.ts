@@ -57,7 +57,7 @@ const SERVER = {
     'broker.cluster_name': text,
     'broker.rabbitmq_version': text,
     'broker.alarms': health,
-    /** The alarms of all nodes. Only reported while one is down. */
+    /** The alarms of all nodes. Only reported while a node or a queue replica is missing. */
     'broker.alarmed': json(z.array(z.object({ node: text.transform(parseHost), resource: text }))).optional(),
     'broker.vhosts': health,
     'broker.critical': health,

@@ -34,11 +34,13 @@ describeWithPython()('asking the management API', () => {
     }
   });
 
-  /** Starts an API at each address that answers with this status and value; returns their port. */
-  async function apis(answers: Record<string, [status: number, value: unknown]>): Promise<number> {
+  /** Starts an API at each address that answers with this status and value below `path`; returns their port. */
+  async function apis(answers: Record<string, [status: number, value: unknown]>, path = '/'): Promise<number> {
     let port = 0;
     for (const [address, [status, value]] of Object.entries(answers)) {
-      const server = createServer((_, response) => response.writeHead(status).end(JSON.stringify(value)));
+      const server = createServer(({ url = '' }, response) =>
+        response.writeHead(url.startsWith(path) ? status : 404).end(JSON.stringify(value)),
+      );
       server.listen(port, address);
       await once(server, 'listening');
       ({ port } = server.address() as AddressInfo);
@@ -100,6 +102,16 @@ describeWithPython()('asking the management API', () => {
   it.each([{}, { error: 'unavailable' }, 'text', [1]])('takes %j for no list of queues', async (answer) => {
     const ran = await run(`run_python broker.report_queues '${JSON.stringify(answer)}' 3`);
     expect([ran.exitCode, ran.facts]).toEqual([1, {}]);
+  });
+
+  it('reports the stopped queue replicas of a node while another node is down', async () => {
+    const port = await apis({ '127.0.0.2': [200, [{ name: 'rabbit@b', running: false }]] }, '/api/nodes');
+    const body = `${loadFunctions('rabbitmq/status-server.sh')}
+      find_service() { :; }; data_directory() { :; }; report_data_disks() { :; }; report_service_volumes() { :; }
+      listens() { :; }; diagnose() { :; }; have_replicas_stopped() { :; }
+      API_PORT=${port}; main`;
+    const { facts } = await run(body, { MONITOR_PASSWORD: PASSWORD, APP_PASSWORD: PASSWORD });
+    expect(facts['queues.stopped']).toBe('yes');
   });
 
   it('refuses to stop a node that queues need, and when that is unknown', async () => {

@@ -28,7 +28,10 @@ main() {
   run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}" || status=$?
   case $status in
     3) diagnose "$directory" ;;
-    4) if have_replicas_stopped; then fact queues.stopped yes; fi ;;
+    4)
+      diagnose "$directory"
+      if have_replicas_stopped; then fact queues.stopped yes; fi
+      ;;
     *) return "$status" ;;
   esac
 }

@@ -52,7 +52,7 @@ def try_login(address, user, vhost):
 def report(address, port, user, app_user, vhost, queues_path, server_count):
     """Prints the facts of the node at this address. A request without an answer leaves its facts out.
 
-    Exits with 3 if the node doesn't respond or sees another one down, and with 4 if queues lack replicas anyway.
+    Exits with 3 if the node doesn't respond, and with 4 if it reports that a node or some queue replicas are missing.
     """
     ask = partial(ask_api, address, port, user)
 
@@ -76,10 +76,8 @@ def report(address, port, user, app_user, vhost, queues_path, server_count):
     report_answer("/vhosts?disable_stats=true", report_vhost, vhost)
     report_answer(queues_path, report_queues, int(server_count))
     report_answer("/queues?columns=vhost,name,type,messages,consumers", report_backlog, vhost)
-    if '"running":false' in nodes.body:
+    if '"running":false' in nodes.body or checks["critical"].code == 503:
         report_answer("/health/checks/alarms", report_alarms)
-        sys.exit(3)
-    if checks["critical"].code == 503:
         sys.exit(4)
 
 
