@@ -12,6 +12,7 @@ import { takeTurns, type Layout } from '../../turns.ts';
 import { attempt, awaitAnswer, describeRun, listKept, readSource, sh, STORE, succeed } from '../backups.ts';
 import { killWorkerAt, restoreDespite, type Faults } from '../crashes.ts';
 import { postponeTimer } from '../hourly.ts';
+import { awaitStream } from './binlog.ts';
 import {
   ask,
   askCopy,
@@ -115,7 +116,8 @@ export function describeFlaws(get: () => Cluster): void {
       alter table renamed rename column a to b;
       create table exact (a int, s bigint unsigned as row start, e bigint unsigned as row end, period for system_time (s, e))
         with system versioning`;
-    await askRoot(get(), flaws);
+    // The other nodes compute `day` again in their own time zone, so write on the node that is dumped.
+    await askRoot(get(), flaws, await awaitStream(get()));
     await takeBackup(get());
     expect(await attempt(real, 'validate backup mariadb')).toMatch(/warn .*flawed.days, flawed.renamed.*history of/);
     await askRoot(
