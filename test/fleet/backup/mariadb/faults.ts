@@ -127,7 +127,9 @@ export function describeFlaws(get: () => Cluster): void {
     const at = await takeBackup(get());
     expect(await attempt(real, `restore mariadb ${at}`)).toMatch(/^failed.*The copy can't load the dump/);
     expect(await attempt(real, 'restore mariadb --copy')).toMatch(/pass .*may differ in .*flawed.twins/);
-    await askRoot(get(), 'drop database flawed');
+    // Later tests restore the newest backup, so it must load again.
+    await askRoot(get(), 'drop database flawed', await awaitStream(get()));
+    await takeBackup(get());
   });
 }
 
