@@ -70,6 +70,33 @@ describe("an ordinary user's process", () => {
   });
 });
 
+describe('a listener that ends while a deploy checks its port', () => {
+  // Linux has no PID as high as 9000001, and this shell stands for a process that still runs.
+  const run = (pid: string, setUp = '') =>
+    runShell(
+      `ss() { echo 'LISTEN 0 1 *:2379 *:* users:(("etcd",pid='${pid}',fd=4))'; }
+      docker_runs() { false; }
+      list_containers() { :; }
+      ${setUp}
+      require_port 2379 etcd.service`,
+      { needs: ['lib.sh', 'services.sh'] },
+    );
+
+  it('does not keep the deploy from repairing a unit that crashes in a loop', async () => {
+    expect((await run('9000001')).exitCode).toBe(0);
+  });
+
+  it('does not hide a container that crashes in a loop on that port', async () => {
+    const { facts } = await run('9000001', 'list_containers() { echo old restarting host etcd etcd; }');
+    expect(facts.reason).toBe('The container old (restarting) may need port 2379.');
+  });
+
+  it('is not confused with a running process whose control group is unknown', async () => {
+    const { facts } = await run('$$', "find_cgroup() { CGROUP=''; }");
+    expect(facts.reason).toContain('Port 2379 is in use by etcd');
+  });
+});
+
 describe('a server that was started by hand', () => {
   it.each([
     ['a system account, such as postgres', 'listens', 105],

@@ -223,14 +223,17 @@ refuse_containers() {
 
 # require_port <port> <unit>: the port is in use by that unit, or free and not meant for another service.
 require_port() {
-  local program pid is_free=true
+  local program pid group is_free=true
   if ! command -v ss >/dev/null; then refuse "The program ss is missing." "Run apt-get install iproute2, then try again."; fi
   if [[ -n $(adopted_service "$1") ]]; then
     refuse_run "Port $1 belongs to an adopted service ($(adopted_service "$1"))." "Adopt the module, instead of deploying it."
   fi
   while read -r program pid; do
+    group=$(read_cgroup "$pid")
+    # A process that has ended since ss listed it holds no port. That happens while a service crashes in a loop.
+    if [[ -z $group && ! -e /proc/$pid ]]; then continue; fi
     is_free=false
-    if [[ $(read_cgroup "$pid") == */"$2" ]]; then continue; fi
+    if [[ $group == */"$2" ]]; then continue; fi
     if find_listener "$1" && [[ -n $CONTAINER ]]; then
       refuse_run "Port $1 is in use by the container $CONTAINER." "Adopt the module, instead of deploying it."
     fi
