@@ -22,6 +22,7 @@ const PATRONI: Installation = {
   data: [`${HOME}/data`, `${HOME}/raft`],
   files: [
     PASSWORD_FILE,
+    '/etc/patroni/pre_promote.py',
     '/var/lib/keybuzz/postgresql.restore',
     '/var/lib/keybuzz/postgresql.layout',
     '/var/lib/keybuzz/postgresql.rebuild',

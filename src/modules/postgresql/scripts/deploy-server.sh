@@ -62,7 +62,7 @@ deploy_patroni() {
   note_pending "$PATRONI_UNIT" reload
   before=$CHANGES
   ensure_dir "${PATRONI_FILE%/*}" 0755 root:root
-  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config "$USED_STORE"
+  ensure_patroni_config "$USED_STORE"
   if ((CHANGES > before)); then action=reload; fi
   ensure_service "$PATRONI_UNIT" "$action"
   clear_pending "$PATRONI_UNIT"

@@ -32,7 +32,7 @@ restart_patroni() {
 
 # back_to_raft: undoes the move of the primary.
 back_to_raft() {
-  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config raft
+  ensure_patroni_config raft
   restart_patroni
   clear_pending "$PATRONI_UNIT"
   if wait_for 60 in_store; then set_setting "{\"$MIGRATION\": \"pausing\"}"; fi
@@ -44,7 +44,7 @@ move_node() {
   before=$(ask_own_sql postgres <<<"$SERVER_SQL") || fail "PostgreSQL on this host is not responding." "See status postgresql."
   if [[ $PART == primary ]]; then set_setting "{\"$MIGRATION\": \"moved\"}"; fi
   note_pending "$PATRONI_UNIT" restart
-  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config etcd3
+  ensure_patroni_config etcd3
   restart_patroni
   if ! wait_for 60 in_store; then
     journalctl --no-pager -q -n 20 -u "$PATRONI_UNIT" || true
@@ -70,7 +70,7 @@ main() {
   if applying; then
     move_node
   else
-    ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config etcd3
+    ensure_patroni_config etcd3
     restart_patroni
   fi
 }

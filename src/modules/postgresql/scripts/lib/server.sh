@@ -1,6 +1,10 @@
 # shellcheck shell=bash
+# needs: pre_promote.py
+#
 # Purpose: the configuration of a cluster node, for either store.
-# Changes: the packages of ensure_store_packages.
+# Changes: the packages of ensure_store_packages, and the files of ensure_patroni_config.
+
+PRE_PROMOTE_FILE=/etc/patroni/pre_promote.py
 
 # distribution_major: the PostgreSQL version with security support from the distribution.
 distribution_major() {
@@ -80,6 +84,7 @@ postgresql:
   data_dir: $POSTGRES_DATA
   bin_dir: /usr/lib/postgresql/$MAJOR/bin
   use_unix_socket: true
+  pre_promote: /usr/bin/python3 -I $PRE_PROMOTE_FILE $PATRONI_FILE
   # A copy for a new replica begins with a checkpoint, which takes minutes when PostgreSQL spreads it over time.
   basebackup:
     checkpoint: fast
@@ -97,4 +102,10 @@ END
     printf 'bootstrap:\n  dcs: %s\n' "$(cluster_settings)"
     printf '  initdb: [encoding: UTF8, locale: C.UTF-8, data-checksums]\n'
   fi
+}
+
+# ensure_patroni_config <store>: writes the hook first, because Patroni promotes no node whose hook is missing.
+ensure_patroni_config() {
+  ensure_file "$PRE_PROMOTE_FILE" 0644 root:root printf %s "${PYTHON_FILES['pre_promote.py']}"
+  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config "$1"
 }
