@@ -25,7 +25,7 @@ def ask_patroni(config, method, path, body=None):
 def hand_over(config, primary):
     """Asks Patroni to promote this former primary instead.
 
-    Before it runs the hook, Patroni records this node as the only synchronous one, so it would elect no other node.
+    Patroni only elects nodes that its store lists as synchronous, and it has just replaced that list with this node.
     Patroni rejects the request while the former primary is down, but it runs the hook again after every `ttl`.
     """
     try:
@@ -37,6 +37,8 @@ def hand_over(config, primary):
 
 def main(file_name):
     config = yaml.safe_load(Path(file_name).read_text())
+    # /history answers from Patroni's cache, which may date from before the node came back. /cluster refreshes it.
+    ask_patroni(config, "GET", "/cluster")
     # Each entry is [the timeline that ended, its last position, the reason, the time, the node that was promoted].
     history = json.loads(ask_patroni(config, "GET", "/history"))
     if not history:

@@ -84,7 +84,7 @@ postgresql:
   data_dir: $POSTGRES_DATA
   bin_dir: /usr/lib/postgresql/$MAJOR/bin
   use_unix_socket: true
-  pre_promote: /usr/bin/python3 -I $PRE_PROMOTE_FILE $PATRONI_FILE
+  pre_promote: /usr/bin/python3 -I -u $PRE_PROMOTE_FILE $PATRONI_FILE
   # A copy for a new replica begins with a checkpoint, which takes minutes when PostgreSQL spreads it over time.
   basebackup:
     checkpoint: fast
