@@ -134,6 +134,16 @@ print(failure.cause if failure else "complete" if is_over else "progressing")`;
     ['new: Unschedulable', 'when a new pod finds no node', ROLLING, [buildPod('new', UNSCHEDULABLE)]],
     ['new keeps crashing (exit code 3)', 'at the second restart', ROLLING, [buildPod('new', restarted(2, 1))]],
     [
+      'progressing',
+      'until the kubelet shows how a restarted container has exited',
+      ROLLING,
+      [
+        buildPod('new', {
+          containerStatuses: [{ name: 'web', restartCount: 2, state: { running: {} }, lastState: {} }],
+        }),
+      ],
+    ],
+    [
       'was-ready stopped being ready (exit code 3)',
       'when a pod has restarted between two polls',
       COMPLETE,

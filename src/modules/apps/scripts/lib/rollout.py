@@ -7,7 +7,7 @@ from typing import NamedTuple
 import api
 from kube import find_condition, get, get_name, is_leaving
 from logs import hide_values, list_warnings, read_crash_log, shorten
-from pods import count_restarts, describe_exit, find_obstacle, is_ready
+from pods import count_restarts, describe_exit, find_last_exit, find_obstacle, is_ready
 from script import progress
 from traffic import GATEWAY_ERRORS
 from workloads import get_controller, get_full_name, get_revision
@@ -74,7 +74,9 @@ def find_failure(app, was_ready):
             return Failure(describe(app, pod, "stopped being ready"), pod)
         if is_ready(pod):
             was_ready[uid] = restarts
-        elif restarts >= 2:
+        # Now and then, the kubelet reports a restart without the exit before it. The container's next crash then
+        # provides the exit code and the log.
+        elif restarts >= 2 and find_last_exit(pod):
             return Failure(describe(app, pod, "keeps crashing"), pod)
     # A pod that is stopping still takes up its quota and its room on a node.
     frees_room = any(map(is_leaving, app.all_pods))
