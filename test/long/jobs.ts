@@ -59,22 +59,38 @@ const MAIN_FILES = [
 
 /** An argument selects each file whose path contains it as a word. These arguments also select further files. */
 const ALSO: Readonly<Record<string, readonly string[]>> = {
+  base: ['ssh/lock-out'],
+  services: ['fleet/update'],
   inventory: ['fleet/base/base', 'enroll'],
   proxysql: ['fleet/mariadb/mariadb', 'fleet/mariadb/incidents'],
   k3s: ['kubernetes'],
   lb: ['load-balancers', 'hetzner', 'fleet/all'],
   apps: ['release', 'releases'],
   release: ['releases'],
+  rollback: ['releases'],
+  logs: ['releases', 'services'],
+  status: [...MAIN_FILES, 'fleet/running'],
+  monitor: ['fleet/alerts', 'fleet/faults'],
   deploy: [...MAIN_FILES, 'fleet/all'],
   validate: [...MAIN_FILES, 'fleet/all'],
   remove: MAIN_FILES,
   migrate: ['postgresql/incidents', 'volumes/postgresql', 'backup/postgresql/deployed'],
-  failover: [...MAIN_FILES, 'fleet/running', 'by-hand', 'redis/points', 'redis/refusals'],
+  failover: [
+    ...MAIN_FILES,
+    'fleet/running',
+    'fleet/faults',
+    'by-hand',
+    'redis/points',
+    'redis/refusals',
+    'postgresql/emergency',
+    'postgresql/outdated-node',
+  ],
   drill: [...MAIN_FILES, 'fleet/running'],
   adopt: ['adopted', 'running', 'by-hand'],
   restore: ['backup', 'fleet/postgresql/postgresql'],
   repair: ['incidents', 'fleet/faults'],
   restart: ['fleet/faults', 'fleet/running', 'update/redis'],
+  reboot: [...MAIN_FILES, 'fleet/faults', 'fleet/running', 'incidents', 'postgresql/emergency'],
   update: ['fleet/faults', 'fleet/mariadb/mariadb'],
 };
 
@@ -96,7 +112,8 @@ export async function listLongJobs(): Promise<Job[]> {
     ...runFile(name, { KEYBUZZ_SUITE: 'fleet', KEYBUZZ_FLEET_RELEASE: 'bookworm' }),
     name: `debian12/${name}`,
   }));
-  const onNode24 = { name: 'node24', argv: ['npm', 'run', '--silent', 'node24', '--', 'test'], environment: {} };
+  // There are two nested npm commands, and each needs its own `--` to pass an option such as -t on.
+  const onNode24 = { name: 'node24', argv: ['npm', 'run', '--silent', 'node24', '--', 'test', '--'], environment: {} };
   return [...files, ...onDebian12, onNode24].sort((one, other) => one.name.localeCompare(other.name, 'en'));
 }
 
