@@ -5,7 +5,7 @@ import { projectFile } from '../../src/core/project-file.ts';
 import { prepareMachine } from '../fleet/host/needs.ts';
 import { must, run } from '../fleet/host/process.ts';
 import { listLongJobs, selectJobs, type Job } from './jobs.ts';
-import { changeResults, readResults, RESULTS_FILE, withCosts, type Result } from './results.ts';
+import { changeResults, readResults, RESULTS_FILE, setResult, withCosts, type Result } from './results.ts';
 import { abortOnInterrupt, LIMIT_MINUTES, runJobs, tell, type Ended } from './run-jobs.ts';
 import { estimateSeconds, longestFirst } from './schedule.ts';
 import { chooseSeeds, formatSeeds, parseSeeds } from './seeds.ts';
@@ -80,10 +80,10 @@ async function runAndRecord(jobs: readonly SeededJob[], isRecorded: boolean): Pr
   const commit = await describeCommit();
   const sorted = longestFirst(withCosts(jobs, readResults(RESULTS_FILE)));
   for (const { name, seeds } of jobs) if (seeds !== '-') tell(`${name} runs with --seeds=${seeds}.`);
-  return runJobs(sorted, abortOnInterrupt(), ({ name, result, seconds, cpuSeconds }) => {
+  return runJobs(sorted, abortOnInterrupt(), (ended) => {
     if (!isRecorded) return;
-    const seeds = jobs.find((job) => job.name === name)?.seeds ?? '-';
-    changeResults(RESULTS_FILE, (results) => results.set(name, { name, result, commit, seconds, cpuSeconds, seeds }));
+    const seeds = jobs.find((job) => job.name === ended.name)?.seeds ?? '-';
+    changeResults(RESULTS_FILE, (results) => setResult(results, { ...ended, commit, seeds }));
   });
 }
 

@@ -46,6 +46,15 @@ export function changeResults(file: string, change: (results: Map<string, Result
   renameSync(`${file}.new`, file);
 }
 
+/**
+ * Replaces a job's result. A job that has not passed keeps its last known cost, because it may have ended early or hung.
+ * A long file that failed in its set-up would otherwise count as short, and start last.
+ */
+export function setResult(results: Map<string, Result>, result: Result): void {
+  const { seconds, cpuSeconds } = result.result === 'passed' ? result : (results.get(result.name) ?? result);
+  results.set(result.name, { ...result, seconds, cpuSeconds });
+}
+
 /** Adds to each job what it cost last time. */
 export function withCosts<T extends { name: string }>(jobs: readonly T[], results: Map<string, Result>): (T & Cost)[] {
   return jobs.map((job) => {

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from '@jest/globals';
 import { MODULES } from '../../src/modules/index.ts';
 import { drawIncidents, FAULT_NAMES } from '../fleet/faults/sequence.ts';
 import { listCiJobs, listLongJobs, selectJobs, type Job } from './jobs.ts';
-import { changeResults, readResults, RESULTS_FILE, type Result } from './results.ts';
+import { changeResults, readResults, RESULTS_FILE, setResult, type Result } from './results.ts';
 import { judge } from './run-jobs.ts';
 import { estimateSeconds, runSideBySide } from './schedule.ts';
 import { chooseSeeds, formatSeeds, parseSeeds } from './seeds.ts';
@@ -127,6 +127,15 @@ describe('the results', () => {
     writeFileSync(file, '<<<<<<< HEAD\n', { flag: 'a' });
     expect(() => readResults(file)).toThrow('has a damaged line. Delete it: <<<<<<< HEAD');
     rmSync(directory, { recursive: true });
+  });
+
+  it('take the duration of a file only from a run that has passed', () => {
+    const known: Result = { name: 'a', result: 'pending', commit: '-', seconds: 900, cpuSeconds: 500, seeds: '-' };
+    const results = new Map([['a', known]]);
+    setResult(results, { ...known, result: 'failed', seconds: 4, cpuSeconds: 2 });
+    expect(results.get('a')).toMatchObject({ result: 'failed', seconds: 900, cpuSeconds: 500 });
+    setResult(results, { ...known, result: 'passed', seconds: 800, cpuSeconds: 400 });
+    expect(results.get('a')).toMatchObject({ result: 'passed', seconds: 800, cpuSeconds: 400 });
   });
 
   it('call a file passed only if it has run a test', () => {
