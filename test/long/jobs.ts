@@ -112,7 +112,7 @@ export async function listLongJobs(): Promise<Job[]> {
     ...runFile(name, { KEYBUZZ_SUITE: 'fleet', KEYBUZZ_FLEET_RELEASE: 'bookworm' }),
     name: `debian12/${name}`,
   }));
-  // There are two nested npm commands, and each needs its own `--` to pass an option such as -t on.
+  // This job runs npm inside npm. Each npm needs its own `--`, or an option such as -t doesn't reach Jest.
   const onNode24 = { name: 'node24', argv: ['npm', 'run', '--silent', 'node24', '--', 'test', '--'], environment: {} };
   return [...files, ...onDebian12, onNode24].sort((one, other) => one.name.localeCompare(other.name, 'en'));
 }

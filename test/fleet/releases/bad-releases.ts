@@ -57,7 +57,7 @@ export async function expectRollback(
   if (name === 'full-quota') await shop.kubectl('-n shop create quota few --hard=pods=2');
   const { ending, shown, requests } = await shop.typeUnderLoad(name, `release shop/${name} ${tag}`);
   expect(shown).toContain('failed and was rolled back*: 1.0 is running');
-  // Only the cause is compared, because a CI log may cut a line as long as the whole thread.
+  // After a mismatch, Jest prints the compared text. A whole Slack thread is too long for CI's log, so compare only the cause.
   expect(/Cause: .{0,500}/.exec(shown)?.[0]).toMatch(cause);
   expect(shown).toContain(log);
   expect(ending?.ending).toBe('failed');

@@ -74,8 +74,8 @@ def find_failure(app, was_ready):
             return Failure(describe(app, pod, "stopped being ready"), pod)
         if is_ready(pod):
             was_ready[uid] = restarts
-        # Now and then, the kubelet reports a restart without the exit before it. The container's next crash then
-        # provides the exit code and the log.
+        # Sometimes the kubelet counts a container's restart, but leaves the crash out of `lastState`.
+        # We then wait for the next crash, so that the failed release can show an exit code and a log.
         elif restarts >= 2 and find_last_exit(pod):
             return Failure(describe(app, pod, "keeps crashing"), pod)
     # A pod that is stopping still takes up its quota and its room on a node.
