@@ -6,7 +6,8 @@ import type { Rights } from '../commands/visibility.ts';
 import type { BotConfig } from '../config/index.ts';
 import { systemClock, type Clock } from '../core/clock.ts';
 import { KeybuzzError } from '../core/errors.ts';
-import type { Closer, Engine, RunState } from '../jobs/index.ts';
+import type { Closer, RunState } from '../jobs/index.ts';
+import type { MonitoredEngine } from '../monitoring/index.ts';
 import type { Text } from '../presenters/message/rich-text.ts';
 import type { Approvers } from '../presenters/run/plan.ts';
 import { guardAcks, NOT_RECORDED } from './connection/acks.ts';
@@ -26,7 +27,7 @@ import { createReporter } from './reporters/run.ts';
 
 export interface BotParts {
   config: Pick<BotConfig, 'slack' | 'opsChannel'> & Partial<Pick<BotConfig, 'digest'>>;
-  engine: Engine;
+  engine: MonitoredEngine;
   execute: ExecuteRemotely;
   logger: Logger;
   /** Called whenever the connections to Slack change; for /readyz and /metrics. */

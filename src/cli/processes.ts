@@ -17,7 +17,7 @@ import { RedisAccessError } from '../core/errors.ts';
 import { createRedact } from '../core/secret.ts';
 import { getSshPort } from '../inventory/index.ts';
 import { nameConnection } from '../jobs/bot-access.ts';
-import type { Engine } from '../jobs/index.ts';
+import type { MonitoredEngine } from '../monitoring/index.ts';
 import { openCommandClient, type CommandClient } from '../jobs/store/command-channel.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
 import { serveHealth, type HealthOptions } from '../process/health.ts';
@@ -34,7 +34,7 @@ async function openHealth(config: SharedConfig, answers: Omit<HealthOptions, 'ho
 const warnOn = (log: Log) => (what: string, error: unknown) => log.warn({ err: error }, what);
 
 /** Throws RedisAccessError. A Redis that is only down doesn't stop the bot, which then tells people so. */
-async function checkRedisAccess(engine: Engine): Promise<void> {
+async function checkRedisAccess(engine: MonitoredEngine): Promise<void> {
   try {
     await engine.ping();
   } catch (error) {
@@ -61,12 +61,12 @@ export async function runBot(): Promise<number> {
   // Imported late: Bolt and BullMQ load slowly, and an invalid configuration should be reported at once.
   const { startBot } = await import('../bot/app.ts');
   const { startWatchdog } = await import('../bot/watchdog/index.ts');
-  const { alertmanagerWebhook } = await import('../jobs/index.ts');
+  const { alertmanagerWebhook } = await import('../monitoring/index.ts');
   const { assessRejection } = await import('../bot/connection/unhandled-rejections.ts');
   const { connectionMetrics } = await import('../bot/connection/socket-mode.ts');
   const log = openLog({ role: 'bot', level: config.logLevel, redact: createRedact(secretsIn(config)) });
   let connection: ConnectionHealth | undefined;
-  let engine: Engine | undefined;
+  let engine: MonitoredEngine | undefined;
   let isStarted = false;
   const bot = async () => {
     const opened = await openCommands({ config, warn: warnOn(log) });
@@ -113,7 +113,7 @@ export async function runBot(): Promise<number> {
 /** Runs a worker until it is stopped; returns the exit code. Throws ConfigError. */
 export async function runWorker(): Promise<number> {
   const config = loadWorkerConfig();
-  const { startWorker } = await import('../jobs/start-worker.ts');
+  const { startMonitoringWorker } = await import('../monitoring/worker.ts');
   const log = openLog({ role: 'worker', level: config.logLevel, redact: createRedact(secretsIn(config)) });
   const {
     redis: endpoint,
@@ -131,7 +131,7 @@ export async function runWorker(): Promise<number> {
   const policyFile = openConfiguredPolicy(config);
   let ping = (): Promise<void> => Promise.reject(new Error('waiting for Redis'));
   const worker = async () => {
-    const started = await startWorker({
+    const started = await startMonitoringWorker({
       endpoint,
       prefix,
       inventory,

@@ -1,4 +1,4 @@
-import type { Engine } from '../jobs/engine.ts';
+import type { MonitoredEngine } from '../monitoring/index.ts';
 import type { Inventory } from '../inventory/index.ts';
 import { listCheckedHosts, type Module } from '../modules/contract/module.ts';
 import { buildDigest, type Digest } from '../presenters/digest.ts';
@@ -8,7 +8,7 @@ const RUNS_READ_MAX = 100;
 
 /** The current digest, from stored results alone. Throws ExternalError when Redis is unreachable. */
 export async function gatherDigest(
-  engine: Pick<Engine, 'alerts' | 'runs' | 'unreviewed' | 'digests' | 'nowMs'>,
+  engine: Pick<MonitoredEngine, 'alerts' | 'runs' | 'unreviewed' | 'digests' | 'nowMs'>,
   { modules, inventory }: { modules: readonly Module[]; inventory: Inventory },
 ): Promise<Digest> {
   const { alerts, digests } = engine;

@@ -1,7 +1,7 @@
 import type { SharedConfig } from '../config/index.ts';
 import type { Secret } from '../core/secret.ts';
 import { listedHosts, type Inventory } from '../inventory/index.ts';
-import type { Engine } from '../jobs/engine.ts';
+import type { MonitoredEngine } from '../monitoring/index.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import type { Closer } from '../jobs/store/types.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
@@ -19,7 +19,7 @@ import { findApprovers, mayDecide, mayRead, mayUseCommand, type Rights } from '.
 
 /** The engine and the command executor, and what the policy lets people see. The bot executes nothing itself. */
 export interface Commands {
-  engine: Engine;
+  engine: MonitoredEngine;
   execute: Execute;
   /** The names of the commands that the policy grants this person. */
   listVerbs: (identity: Identity) => string[];
@@ -63,8 +63,8 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
   const policyFile = openConfiguredPolicy(config);
   const policy = policyFile.current;
   // Imported late: `--help` and `completion` need no Redis.
-  const { openEngine } = await import('../jobs/engine.ts');
-  const engine = openEngine({ endpoint, prefix, sweepMs, warn, totpKey: config.totpKey });
+  const { openMonitoredEngine } = await import('../monitoring/monitored-engine.ts');
+  const engine = openMonitoredEngine({ endpoint, prefix, sweepMs, warn, totpKey: config.totpKey });
   const hashScript = (script: string) => assembleScript(script).hash;
   const deps = { engine, inventory, policy, modules: MODULES, hashScript };
   return {

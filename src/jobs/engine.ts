@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import type { RedisEndpoint } from '../config/index.ts';
 import { CommandError, DefectError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
-import { type Alerts, assembleAlerts, openAlerts } from './alerts/alerts.ts';
 import { type FreezeSwitch, openFreeze } from './approvals/change-freeze.ts';
 import {
   type Decision,
@@ -20,8 +19,7 @@ import { type AuditRecord, recordEntry } from './audit/record.ts';
 import { type Audit, openAudit } from './audit/search.ts';
 import { withLease } from './locks/lease.ts';
 import { type MaintenanceLocks, openMaintenanceLocks } from './locks/maintenance.ts';
-import { type Digests, openDigests } from './outbox/daily-digest.ts';
-import { alertReports, consumeReports, runReports } from './outbox/outbox.ts';
+import { consumeReports, runReports } from './outbox/outbox.ts';
 import type { StartRequest, Management, RunEvent, EventBody } from './run/events.ts';
 import { applyEvent, reduce } from './run/reduce.ts';
 import { checkRunId, deriveRunId } from './run/run-id.ts';
@@ -100,9 +98,6 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   consumeReports(handler: (runId: string) => Promise<void>, options: ReportOptions): Closer;
   /** References to the Slack messages of each run. */
   messageRefs: MessageRefs;
-  /** Alerts and the monitor's results. */
-  alerts: Alerts;
-  digests: Digests;
   /** Redis's clock, which all processes share; epoch ms. */
   nowMs(): number;
   /** Resolves when Redis answers PING; for /readyz. */
@@ -189,10 +184,9 @@ function platformMethods(store: LogStore): Pick<Engine, 'adopted' | 'management'
   };
 }
 
-/** Opens the engine for a bot or a terminal. */
-export function openEngine(options: EngineOptions): Engine {
+/** Opens the engine for a bot or a terminal. Closing the engine also closes `base`. */
+export function openEngine(options: EngineOptions, base = openBase(options)): Engine {
   const { endpoint, prefix, sweepMs, warn } = options;
-  const base = openBase(options);
   const { store, queues } = base;
   const keys = createKeys(prefix);
   const reporting = { endpoint, store, sweepMs, warn };
@@ -251,10 +245,6 @@ export function openEngine(options: EngineOptions): Engine {
     consumeReports: (handle, options) =>
       consumeReports({ ...reporting, kind: runReports(prefix, queues), ...options }, handle),
     messageRefs: openMessageRefs({ ...store, toKey: (runId) => keys.messageRefs(checkRunId(runId)) }),
-    alerts: assembleAlerts(store, openAlerts(store, queues, warn), (handle, options) =>
-      consumeReports({ ...reporting, kind: alertReports(prefix, queues), ...options }, handle),
-    ),
-    digests: openDigests(endpoint, store, warn, sweepMs),
     nowMs: () => store.clock.nowMs(),
     ping: () => withRedisErrors(store.redis.ping()).then(() => undefined),
     close: base.close,

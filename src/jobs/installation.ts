@@ -3,22 +3,17 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { writeAtomically } from '../core/files.ts';
 import { ConfigError, isMissing } from '../core/errors.ts';
-import { reportCondition, type ConditionWatch } from './alerts/condition-alerts.ts';
-import { DATABASE_SUBJECT } from './alerts/state.ts';
-import { openFreeze, readFreeze } from './approvals/change-freeze.ts';
+import { openFreeze } from './approvals/change-freeze.ts';
 import { KEYBUZZ } from './audit/audit-log.ts';
 import { createKeys } from './store/keys.ts';
 import { withRedisErrors } from './store/redis.ts';
 import type { LogStore } from './store/run-log.ts';
 
-const LOSS =
-  'Runs, locks, one-time codes and the audit log are gone, and modules raise no alerts. Changes are frozen. ' +
-  'Get the data back with `restore keybuzz`, or type `unfreeze` and adopt or deploy each module again.';
-
-interface InstallationParts extends Pick<ConditionWatch, 'alerts' | 'warn'> {
+interface InstallationParts {
   store: LogStore;
   /** Holds the installation ID; left out: only this process remembers it. */
   file: string | undefined;
+  warn: (what: string, error: unknown) => void;
 }
 
 /** Undefined before the first start. */
@@ -51,28 +46,18 @@ async function loadId({ store: { redis, prefix }, file, warn }: InstallationPart
 
 /**
  * Checks that Redis still has its data, and returns a function that does so again. If Redis lacks the installation ID,
- * changes are frozen, and an alert is open until that freeze ends. Throws ConfigError and ExternalError.
+ * changes are frozen, and the loss is recorded in Redis. Throws ConfigError and ExternalError.
  */
 export async function checkInstallation(parts: InstallationParts): Promise<() => Promise<void>> {
-  const { store, alerts } = parts;
-  const { installationIds } = createKeys(store.prefix);
+  const { store } = parts;
+  const { installationIds, dataLoss } = createKeys(store.prefix);
   const id = await loadId(parts);
-  const report = (text: string) =>
-    reportCondition({ alerts, subject: DATABASE_SUBJECT, name: 'data', severity: 'critical', look: () => text });
 
   async function check(): Promise<void> {
-    if ((await withRedisErrors(store.redis.sismember(installationIds, id))) === 0) {
-      await openFreeze(store).freeze(KEYBUZZ, 'its database has lost its data', randomUUID());
-      await report(LOSS);
-      await withRedisErrors(store.redis.sadd(installationIds, id));
-    }
-    // A hacked bot can write alerts, so unreadable ones must stop neither the worker nor its runs.
-    await resolveAlert().catch((error: unknown) => parts.warn('could not update the alert about lost data', error));
-  }
-
-  async function resolveAlert(): Promise<void> {
-    const { alert } = await alerts.subject(DATABASE_SUBJECT);
-    if (alert !== undefined && (await readFreeze(store)) === undefined) await report('');
+    if ((await withRedisErrors(store.redis.sismember(installationIds, id))) === 1) return;
+    await openFreeze(store).freeze(KEYBUZZ, 'its database has lost its data', randomUUID());
+    await withRedisErrors(store.redis.set(dataLoss, ''));
+    await withRedisErrors(store.redis.sadd(installationIds, id));
   }
 
   await check();

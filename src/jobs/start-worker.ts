@@ -1,33 +1,22 @@
-import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import type { RedisEndpoint } from '../config/index.ts';
-import { explainError, RedisAccessError } from '../core/errors.ts';
+import { RedisAccessError } from '../core/errors.ts';
 import { repeat } from '../core/repeat.ts';
 import type { Secret } from '../core/secret.ts';
 import { openRepository } from '../git/repository.ts';
 import { openHetzner } from '../hetzner/index.ts';
 import type { Inventory } from '../inventory/index.ts';
 import type { Module } from '../modules/contract/module.ts';
-import {
-  createSshPool,
-  openKnownHosts,
-  readPrivateKey,
-  type AssembledScript,
-  type KnownHostsFile,
-} from '../ssh/index.ts';
-import { type Alerts, openAlerts, alertReporter } from './alerts/alerts.ts';
-import { watchCondition, type ConditionWatch } from './alerts/condition-alerts.ts';
-import { KNOWN_HOSTS_SUBJECT } from './alerts/state.ts';
+import { createSshPool, openKnownHosts, readPrivateKey, type AssembledScript } from '../ssh/index.ts';
 import { readFreeze, toChangeFreeze, type ChangeFreeze } from './approvals/change-freeze.ts';
 import { openBase, processName } from './engine.ts';
 import { checkInstallation } from './installation.ts';
 import { openLocks } from './locks/locks.ts';
-import { saveIntent } from './monitor/hetzner-alerts.ts';
-import { startMonitor } from './monitor/monitor.ts';
 import { openCredentials, type Credentials } from './steps/credentials.ts';
 import type { WorkerContext } from './steps/worker-context.ts';
 import type { LogStore } from './store/append.ts';
+import { saveActionRequest } from './audit/hetzner-requests.ts';
 import { withRedisErrors, checkDurability } from './store/redis.ts';
 import type { Closer } from './store/types.ts';
 import { startAdvancing } from './worker/worker.ts';
@@ -56,12 +45,8 @@ export interface WorkerSettings extends Pick<WorkerContext, 'trace' | 'findLostR
   sweepMs: number;
   /** A host that is unreachable for this long makes its work `unknown`, ms. */
   unreachableMs: number;
-  /** The monitor's interval, ms, and its modules (undefined: all). Left out: this worker does not monitor. */
-  monitor?: { everyMs: number; only: readonly string[] | undefined };
   /** The policy's freeze window that is active at this time (epoch ms). Left out: there are no windows. */
   window?: (nowMs: number) => ChangeFreeze | undefined;
-  /** Starts reporting problems with files of this machine, such as policy.yaml. */
-  watch?: (alerts: Pick<Alerts, 'subject' | 'report' | 'forget'>) => Closer;
   warn: (what: string, error: unknown) => void;
 }
 
@@ -80,7 +65,7 @@ const HETZNER_PACE = { retryMs: 500, pollMs: 500, apiTimeoutMs: 120_000 };
 function openProject(hcloud: WorkerSettings['hcloud'], store: LogStore) {
   if (hcloud?.token === undefined) return undefined;
   const { token, endpoint, pace = HETZNER_PACE } = hcloud;
-  return openHetzner({ token, endpoint, ...pace, announce: (intent) => saveIntent(store, intent) });
+  return openHetzner({ token, endpoint, ...pace, announce: (request) => saveActionRequest(store, request) });
 }
 
 /** An invalid file is only a warning: it must not keep the worker from the other modules. */
@@ -91,28 +76,6 @@ async function openCheckedCredentials(settings: WorkerSettings): Promise<Credent
     await credentials.load(name, specs).catch((error: unknown) => warn(`can't read the credentials of ${name}`, error));
   }
   return credentials;
-}
-
-async function monitorFor(context: WorkerContext, { endpoint, monitor, sweepMs }: WorkerSettings): Promise<Closer> {
-  if (monitor === undefined) return () => Promise.resolve();
-  const alerts = openAlerts(context.store, context.queues, context.warn);
-  return startMonitor(context, alerts, { endpoint, sweepMs, ...monitor });
-}
-
-/** Alerts while known_hosts is invalid. */
-function watchKnownHosts(file: KnownHostsFile, parts: Pick<ConditionWatch, 'alerts' | 'everyMs' | 'warn'>): Closer {
-  return watchCondition({
-    ...parts,
-    subject: KNOWN_HOSTS_SUBJECT,
-    name: `known_hosts on ${hostname()}`,
-    severity: 'critical',
-    look() {
-      const error = file.error();
-      // An alert holds 300 characters: a long path loses its start.
-      return error === undefined ? '' : explainError(error).slice(-300);
-    },
-    gone: 'no worker runs on that machine any more',
-  });
 }
 
 /** Giving up would also end the bot of `keybuzz start`, which tells people that Redis is down. Throws RedisAccessError. */
@@ -133,12 +96,11 @@ async function waitForRedis(redis: Redis, { sweepMs, warn }: WorkerSettings): Pr
 async function openDatabase(settings: WorkerSettings) {
   const { endpoint, prefix, sweepMs, warn, installationFile: file } = settings;
   const base = openBase({ endpoint, prefix, sweepMs, warn });
-  const { store, queues } = base;
-  const reporter = alertReporter(store, openAlerts(store, queues, warn));
+  const { store } = base;
   try {
     await waitForRedis(store.redis, settings);
     await checkDurability(store.redis);
-    return { base, reporter, checkData: await checkInstallation({ store, alerts: reporter, file, warn }) };
+    return { base, checkData: await checkInstallation({ store, file, warn }) };
   } catch (error) {
     await base.close();
     throw error;
@@ -146,15 +108,19 @@ async function openDatabase(settings: WorkerSettings) {
 }
 
 /**
- * Starts a worker once Redis responds. Throws ConfigError when known_hosts or the SSH key is invalid or Redis could
+ * Starts a worker once Redis responds. `startAlongside` starts other work that shares the worker's connections and
+ * stops with the worker. Throws ConfigError when known_hosts or the SSH key is invalid or Redis could
  * lose a log, ExternalError when Redis refuses us.
  */
-export async function startWorker(settings: WorkerSettings): Promise<StartedWorker> {
+export async function startWorker(
+  settings: WorkerSettings,
+  startAlongside?: (context: WorkerContext) => Promise<Closer>,
+): Promise<StartedWorker> {
   const { endpoint, prefix, sweepMs, warn, ssh } = settings;
   const knownHosts = openKnownHosts(settings.knownHostsFile);
   if (ssh.keyFile !== undefined) readPrivateKey(ssh.keyFile);
   const credentials = await openCheckedCredentials(settings);
-  const { base, reporter, checkData } = await openDatabase(settings);
+  const { base, checkData } = await openDatabase(settings);
   const pool = createSshPool({ keyFile: ssh.keyFile, agentSocket: ssh.agentSocket, knownHosts: knownHosts.current });
   const context: WorkerContext = {
     store: base.store,
@@ -183,21 +149,19 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     trace: settings.trace,
     findLostRights: settings.findLostRights,
   };
-  const stopMonitor = await monitorFor(context, settings).catch(async (error: unknown): Promise<never> => {
+  const stopAlongside = await startAlongside?.(context).catch(async (error: unknown): Promise<never> => {
     await pool.close();
     await base.close();
     throw error;
   });
   const unwatchData = repeat(sweepMs, checkData, (error) => warn('could not check the installation ID', error));
-  const unwatch = settings.watch?.(reporter) ?? (() => Promise.resolve());
-  const unwatchKnownHosts = watchKnownHosts(knownHosts, { alerts: reporter, everyMs: sweepMs, warn });
   const stop = await startAdvancing(context, { endpoint, concurrency: RUNS_AT_ONCE, sweepMs });
   return {
     async ping() {
       await withRedisErrors(base.store.redis.ping());
     },
     async close() {
-      await Promise.all([stop(), stopMonitor(), unwatchData(), unwatch(), unwatchKnownHosts()]);
+      await Promise.all([stop(), stopAlongside?.(), unwatchData()]);
       await Promise.all([pool.close(), context.git?.close()]);
       await base.close();
     },

@@ -5,7 +5,7 @@ import {
   isFromAlertmanager,
   type Alert,
   type AlertCheck,
-} from '../jobs/alerts/state.ts';
+} from '../monitoring/alerts/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
 import { APPS_MODULE } from '../modules/contract/apps.ts';
 import { pickExplanation, type CheckResult } from '../modules/contract/checks.ts';

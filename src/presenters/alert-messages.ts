@@ -18,7 +18,7 @@ import {
   type Alert,
   type AlertCheck,
   type SubjectState,
-} from '../jobs/alerts/state.ts';
+} from '../monitoring/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import { findCausal, type CheckResult } from '../modules/contract/checks.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';

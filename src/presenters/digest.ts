@@ -1,6 +1,6 @@
 import { DAY_MS } from '../core/clock.ts';
 import { count } from '../core/text.ts';
-import type { SubjectState } from '../jobs/alerts/state.ts';
+import type { SubjectState } from '../monitoring/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
 import type { CheckResult } from '../modules/contract/checks.ts';

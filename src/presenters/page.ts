@@ -3,8 +3,8 @@ import { DAY_MS } from '../core/clock.ts';
 import { redactText } from '../core/secret-shapes.ts';
 import type { Redact } from '../core/secret.ts';
 import { count, safeText, wellFormedText } from '../core/text.ts';
-import { isBad } from '../jobs/alerts/alarm-rules.ts';
-import type { AlertRules } from '../jobs/alerts/monitor-watchdog.ts';
+import { isBad } from '../monitoring/alerts/alarm-rules.ts';
+import type { AlertRules } from '../monitoring/alerts/monitor-watchdog.ts';
 import {
   alarming,
   checkOfWatch,
@@ -17,7 +17,7 @@ import {
   TEST_SUBJECT,
   type Alert,
   type SubjectState,
-} from '../jobs/alerts/state.ts';
+} from '../monitoring/alerts/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
 import { SERVICES_MODULE } from '../modules/contract/services.ts';
 import { findModule } from '../modules/index.ts';

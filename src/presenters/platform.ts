@@ -1,4 +1,4 @@
-import type { Monitored, LatestResults } from '../jobs/alerts/latest-results.ts';
+import type { Monitored, LatestResults } from '../monitoring/alerts/latest-results.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { groupBy } from './run/changes.ts';
 import { assessHealth, onlyLacksDeploy, STATES, type ModuleState } from './run/health.ts';

@@ -1,5 +1,5 @@
 import type { Host } from '../inventory/index.ts';
-import type { SubjectState } from '../jobs/alerts/state.ts';
+import type { SubjectState } from '../monitoring/alerts/state.ts';
 import type { Freeze } from '../jobs/approvals/change-freeze.ts';
 import type { AuditEntry } from '../jobs/audit/search.ts';
 import type { Verified } from '../jobs/audit/verify.ts';

@@ -14,7 +14,7 @@ import { count, listNames } from '../core/text.ts';
 import { isLost, HetznerError, openHetzner } from '../hetzner/index.ts';
 import type { ServerAnswer } from '../hetzner/schemas.ts';
 import { getSshPort } from '../inventory/index.ts';
-import { openPagerState } from '../jobs/alerts/pager-state.ts';
+import { openPagerState } from '../monitoring/alerts/pager-state.ts';
 import { openCredentials } from '../jobs/steps/credentials.ts';
 import { HOSTS_AT_ONCE, getSshTarget } from '../jobs/steps/worker-context.ts';
 import { checkDurability, openRedis } from '../jobs/store/redis.ts';

@@ -11,10 +11,11 @@ import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { findApprovers, mayDecide, mayRead, mayUseCommand } from '../../src/commands/visibility.ts';
 import { gatherDigest } from '../../src/commands/digest.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { openAlerts } from '../../src/jobs/alerts/alerts.ts';
-import { CHECK_RULE, type Observation } from '../../src/jobs/alerts/alarm-rules.ts';
+import { openAlerts } from '../../src/monitoring/alerts/alerts.ts';
+import { CHECK_RULE, type Observation } from '../../src/monitoring/alerts/alarm-rules.ts';
 import { openBase } from '../../src/jobs/engine.ts';
-import { openEngine, watchMonitor, type DigestTime, type Engine } from '../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
+import { watchMonitor, type DigestTime } from '../../src/monitoring/index.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 import { until as untilGiven } from '../fleet/host/process.ts';
@@ -70,7 +71,7 @@ export async function openAlertBench(
       limits: LimitMode;
       workspace: SandboxOptions;
       /** In place of the engine's own. */
-      engineParts: Partial<Engine>;
+      engineParts: Partial<MonitoredEngine>;
     }
   > = {},
 ) {
@@ -98,7 +99,7 @@ export async function openAlertBench(
   const logger = pino({ level: 'warn' }, { write: (line: string) => void log.push(line) });
 
   const startOne = async () => {
-    const engine = { ...openEngine(parts), ...engineParts };
+    const engine = { ...openMonitoredEngine(parts), ...engineParts };
     const hashScript = (script: string) => assembleScript(script).hash;
     const stop = await startBot({
       config: { ...buildBotConfig(slack), digest },

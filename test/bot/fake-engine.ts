@@ -1,11 +1,12 @@
 import { CommandError, ExternalError } from '../../src/core/errors.ts';
 import { hashJson } from '../../src/core/hash.ts';
-import { type Engine, type Interaction, type RunEvent, type RunState, reduce } from '../../src/jobs/index.ts';
+import { type Interaction, type RunEvent, type RunState, reduce } from '../../src/jobs/index.ts';
+import type { MonitoredEngine } from '../../src/monitoring/index.ts';
 
 type Body = RunEvent['body'];
 
 /** An engine in memory: the parts of the interface that the bot uses, with the same guarantees. */
-export interface FakeEngine extends Engine {
+export interface FakeEngine extends MonitoredEngine {
   append(runId: string, ...bodies: Body[]): void;
   recorded: Interaction[];
   stored: Map<string, Record<string, string>>;
@@ -108,7 +109,7 @@ function createRuns(stored: FakeEngine['stored'], appended: (runId: string) => v
 }
 
 /** There are no alerts, and monitoring is off. */
-const quietAlerts: Engine['alerts'] = {
+const quietAlerts: MonitoredEngine['alerts'] = {
   open: () => Promise.resolve([]),
   subject: (subject) => Promise.resolve({ subject, opened: 0, watches: {}, unreachable: {}, suppressedBy: '' }),
   alert: unused,

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { openEngine, type Engine } from '../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import { createKeys, type Keys } from '../../src/jobs/store/keys.ts';
 import { openBlockingRedis } from '../../src/jobs/store/redis.ts';
 import { openDeployment, type Deployment, type DeploymentOptions, type Started } from '../helpers/deployment.ts';
@@ -17,7 +17,7 @@ export interface Shard {
   /** The lock of its runs. Must be unique among all shards that ever used these hosts. */
   lock: string;
   deployment: Deployment;
-  engine: Engine;
+  engine: MonitoredEngine;
   /** For reading keys; survives restarts of the server. */
   redis: Redis;
   keys: Keys;
@@ -59,9 +59,9 @@ function createEnvironments() {
   return { kind, clock, worker: () => ({ ...clock(), ...(kind.isBlind ? { KEYBUZZ_LEASE_MS: BLIND_LEASE_MS } : {}) }) };
 }
 
-async function openShardEngine(deployment: Deployment): Promise<{ engine: Engine; redis: Redis }> {
+async function openShardEngine(deployment: Deployment): Promise<{ engine: MonitoredEngine; redis: Redis }> {
   const endpoint = parseRedisUrl(deployment.redis.url);
-  const engine = openEngine({ endpoint, prefix: PREFIX, sweepMs: 300, warn: () => undefined });
+  const engine = openMonitoredEngine({ endpoint, prefix: PREFIX, sweepMs: 300, warn: () => undefined });
   const redis = openBlockingRedis(endpoint);
   await redis.ping();
   return { engine, redis };

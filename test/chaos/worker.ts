@@ -2,7 +2,7 @@ import { serveCommands } from '../../src/cli/serve-commands.ts';
 import { loadWorkerConfig } from '../../src/config/index.ts';
 import { createRedact } from '../../src/core/secret.ts';
 import { getSshPort } from '../../src/inventory/index.ts';
-import { startWorker } from '../../src/jobs/start-worker.ts';
+import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import { openLog, runProcess, secretsIn } from '../../src/process/lifecycle.ts';
 import { assembleChaos, chaos } from './hosts/module.ts';
 
@@ -28,7 +28,7 @@ process.on('SIGUSR2', () => Atomics.wait(still, 0, 0, Number(process.env.KEYBUZZ
 const code = await runProcess({
   log,
   open: async () => {
-    const worker = await startWorker({
+    const worker = await startMonitoringWorker({
       endpoint,
       prefix,
       inventory,

@@ -3,10 +3,10 @@ import { parsePolicy, type Policy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { CommandError, RefusedError } from '../../src/core/errors.ts';
 import { loadInventory, select } from '../../src/inventory/index.ts';
-import { newSubject, type SubjectState } from '../../src/jobs/alerts/state.ts';
+import { newSubject, type SubjectState } from '../../src/monitoring/alerts/state.ts';
 import { notFrozen } from '../../src/jobs/approvals/change-freeze.ts';
 import type { Decision } from '../../src/jobs/approvals/decisions.ts';
-import type { Engine } from '../../src/jobs/engine.ts';
+import type { MonitoredEngine } from '../../src/monitoring/index.ts';
 import type { LockInfo } from '../../src/jobs/locks/locks.ts';
 import type { StartRequest, RunEvent } from '../../src/jobs/run/events.ts';
 import { applyEvent } from '../../src/jobs/run/reduce.ts';
@@ -94,7 +94,7 @@ approvals:
 export const policy: Policy = parsePolicy(POLICY, 'policy.yaml', known);
 
 /** An engine in memory, without Redis, with what commands/ needs. */
-export interface FakeEngine extends Engine {
+export interface FakeEngine extends MonitoredEngine {
   started: StartRequest[];
   requestApproval(runId: string): void;
   pause(runId: string): void;
@@ -104,7 +104,7 @@ export interface FakeEngine extends Engine {
 const IDS = ['lusab-babad', 'gutih-tugad', 'mabif-hivob', 'kivop-zarun'];
 
 /** The alerts as commands/ uses them: none is open, and silences are stored. */
-function fakeAlerts(): Engine['alerts'] {
+function fakeAlerts(): MonitoredEngine['alerts'] {
   const subjects = new Map<string, SubjectState>();
   const unused = () => {
     throw new Error('commands/ does not use this');

@@ -11,8 +11,10 @@ import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
-import { openEngine, type Closer, type Engine, type RunState } from '../../src/jobs/index.ts';
-import { startWorker, type StartedWorker } from '../../src/jobs/start-worker.ts';
+import type { Closer, RunState } from '../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
+import type { StartedWorker } from '../../src/jobs/start-worker.ts';
+import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { until } from '../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
@@ -45,7 +47,7 @@ const hashScript = (script: string) => assembleScript(script).hash;
 let redis: PrivateRedis;
 let fleet: Fleet;
 let slack: SlackSandbox;
-let engine: Engine;
+let engine: MonitoredEngine;
 let runs: SlackRuns;
 let hetzner: HetznerSandbox;
 let prefix: string;
@@ -74,11 +76,11 @@ beforeEach(async () => {
   closers.push(() => hetzner.close());
   slack = await startSlackSandbox();
   closers.push(() => slack.close());
-  engine = openEngine({ endpoint, prefix, ...parts });
+  engine = openMonitoredEngine({ endpoint, prefix, ...parts });
   closers.push(() => engine.close());
   runs = followRuns({ slack, engine, defaultTimeoutMs: 40_000 });
   startNextWorker = async (token = hetzner.token) => {
-    const worker = await startWorker({
+    const worker = await startMonitoringWorker({
       endpoint,
       prefix,
       inventory,

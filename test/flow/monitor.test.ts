@@ -5,12 +5,12 @@ import { createSite } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
-import { HOSTS_SUBJECT } from '../../src/jobs/alerts/state.ts';
-import { openAlertStore } from '../../src/jobs/alerts/store.ts';
+import { HOSTS_SUBJECT } from '../../src/monitoring/alerts/state.ts';
+import { openAlertStore } from '../../src/monitoring/alerts/store.ts';
 import { openBase } from '../../src/jobs/engine.ts';
-import { openEngine, type Engine } from '../../src/jobs/index.ts';
-import { monitorOnce, listMonitored } from '../../src/jobs/monitor/monitor.ts';
-import { startWorker } from '../../src/jobs/start-worker.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
+import { monitorOnce, listMonitored } from '../../src/monitoring/monitor/monitor.ts';
+import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../src/jobs/audit/management.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
@@ -29,7 +29,7 @@ const site = createSite();
 const inventory = loadInventory(site.inventoryFile);
 let redis: PrivateRedis;
 let fleet: Fleet;
-let engine: Engine;
+let engine: MonitoredEngine;
 let prefix: string;
 const closers: (() => Promise<void>)[] = [];
 const warnings: string[] = [];
@@ -56,7 +56,7 @@ beforeEach(async () => {
   prefix = freshPrefix();
   warnings.length = 0;
   const warn = (what: string, error: unknown) => void warnings.push(`${what}: ${String(error)}`);
-  engine = openEngine({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn });
+  engine = openMonitoredEngine({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn });
   closers.push(() => engine.close());
   const base = openBase({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn });
   await markDeployed(base.store, 'redis').finally(base.close);
@@ -76,9 +76,9 @@ const EVERY_MS = 500;
 
 async function openWorker(
   only: readonly string[] | undefined = ['redis'],
-  changes: Partial<Parameters<typeof startWorker>[0]> = {},
+  changes: Partial<Parameters<typeof startMonitoringWorker>[0]> = {},
 ) {
-  const worker = await startWorker({
+  const worker = await startMonitoringWorker({
     endpoint: parseRedisUrl(redis.url),
     prefix,
     inventory,

@@ -7,8 +7,9 @@ import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { markDeployed } from '../../src/jobs/audit/management.ts';
-import { openEngine, type Closer, type Engine } from '../../src/jobs/index.ts';
-import { startWorker } from '../../src/jobs/start-worker.ts';
+import type { Closer } from '../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
+import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { causeOfAlert } from '../../src/presenters/alert-messages.ts';
@@ -26,7 +27,7 @@ const closers: Closer[] = [];
 let server: PrivateRedis;
 let redis: Redis;
 let fleet: Fleet;
-let engine: Engine;
+let engine: MonitoredEngine;
 let prefix: string;
 
 const buildOptions = () => ({ endpoint: parseRedisUrl(server.url), prefix, sweepMs: 100, warn: () => undefined });
@@ -49,7 +50,7 @@ afterAll(async () => {
 beforeEach(() => {
   for (const host of fleet.world.values()) host.isShellBroken = false;
   prefix = freshPrefix();
-  engine = openEngine(buildOptions());
+  engine = openMonitoredEngine(buildOptions());
 });
 afterEach(async () => {
   await stopWorkers();
@@ -57,7 +58,7 @@ afterEach(async () => {
 });
 
 async function openWorker(only: string[] = [], machine = 'first'): Promise<void> {
-  const { close } = await startWorker({
+  const { close } = await startMonitoringWorker({
     ...site,
     ...buildOptions(),
     inventory: { ...whole, hosts: whole.hosts.filter(isUsed) },

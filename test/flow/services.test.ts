@@ -7,7 +7,7 @@ import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
 import { listApprovalSubjects } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { writeMonitored } from '../../src/jobs/alerts/latest-results.ts';
+import { writeMonitored } from '../../src/monitoring/alerts/latest-results.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';

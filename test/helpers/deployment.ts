@@ -7,7 +7,8 @@ import { createInterface } from 'node:readline';
 import { toBotUrl } from '../../sandbox/redis.ts';
 import { startSlackSandbox, type SlackSandbox } from '../../sandbox/slack/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { openEngine, type Engine, type RunState } from '../../src/jobs/index.ts';
+import type { RunState } from '../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import type { EventBody } from '../../src/jobs/run/events.ts';
 import { startRedis, type PrivateRedis } from './redis.ts';
 import { followRuns, type SlackRuns } from './slack/runs.ts';
@@ -61,7 +62,7 @@ export interface Started {
 export interface Deployment extends SlackRuns {
   slack: SlackSandbox;
   redis: PrivateRedis;
-  alerts: Engine['alerts'];
+  alerts: MonitoredEngine['alerts'];
   directory: string;
   credentialsDirectory: string;
   knownHostsFile: string;
@@ -126,7 +127,7 @@ export async function openDeployment(options: DeploymentOptions): Promise<Deploy
   const redis = await (options.openRedis ?? startRedis)();
   const slack = await startSlackSandbox();
   const endpoint = parseRedisUrl(redis.url);
-  const engine = openEngine({ endpoint, prefix: 'keybuzz', sweepMs: 500, warn: () => undefined });
+  const engine = openMonitoredEngine({ endpoint, prefix: 'keybuzz', sweepMs: 500, warn: () => undefined });
   const temporary = join(directory, 'tmp');
   await mkdir(temporary);
   const processes: Started[] = [];

@@ -15,8 +15,9 @@ import { findApprovers } from '../../src/commands/visibility.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
-import { openEngine, type Closer, type Engine, type RunState } from '../../src/jobs/index.ts';
-import { startWorker, type WorkerSettings } from '../../src/jobs/start-worker.ts';
+import type { Closer, RunState } from '../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
+import { startMonitoringWorker, type MonitoringWorkerSettings } from '../../src/monitoring/worker.ts';
 import { openCommandClient, serveRequests } from '../../src/jobs/store/command-channel.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
@@ -64,7 +65,7 @@ export interface Typed {
 /** A workspace, an engine and a worker, on a platform that several setups share. */
 export interface Setup extends SlackRuns {
   slack: SlackSandbox;
-  engine: Engine;
+  engine: MonitoredEngine;
   /** Starts a bot with its own engine, as in its own process. */
   openBot(): Promise<Closer>;
   /** Types a command in install-01's terminal. */
@@ -82,7 +83,7 @@ export interface Platform {
   inventoryFile: string;
   site: Site;
   /** With `hetzner`, the worker gets the project's token. */
-  openSetup(hetzner?: HetznerSandbox, monitor?: WorkerSettings['monitor']): Promise<Setup>;
+  openSetup(hetzner?: HetznerSandbox, monitor?: MonitoringWorkerSettings['monitor']): Promise<Setup>;
   close: Closer;
 }
 
@@ -109,15 +110,15 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
   const endpoint = parseRedisUrl(redis.url);
   const approvers = (state: RunState) => findApprovers(policy, state);
 
-  async function openSetup(hetzner?: HetznerSandbox, monitor?: WorkerSettings['monitor']): Promise<Setup> {
+  async function openSetup(hetzner?: HetznerSandbox, monitor?: MonitoringWorkerSettings['monitor']): Promise<Setup> {
     const closers: Closer[] = [];
     const prefix = freshPrefix();
     const slack = await startSlackSandbox();
     closers.push(() => slack.close());
-    const engine = openEngine({ endpoint, prefix, ...PARTS });
+    const engine = openMonitoredEngine({ endpoint, prefix, ...PARTS });
     closers.push(() => engine.close());
     const open = () =>
-      startWorker({
+      startMonitoringWorker({
         endpoint,
         prefix,
         inventory,
@@ -145,7 +146,7 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       engine,
       async openBot() {
         const asBot = { endpoint: parseRedisUrl(toBotUrl(redis.url)), prefix };
-        const botEngine = openEngine({ ...asBot, ...PARTS });
+        const botEngine = openMonitoredEngine({ ...asBot, ...PARTS });
         const workers = openCommandClient(asBot);
         const stop = await startBot({
           config: buildBotConfig(slack),

@@ -1,6 +1,6 @@
-import { reduceAlerts, type AlertInput } from '../../src/jobs/alerts/reduce.ts';
-import { CHECK_RULE, type Observation } from '../../src/jobs/alerts/alarm-rules.ts';
-import { newSubject, type AlertEvent, type SubjectState } from '../../src/jobs/alerts/state.ts';
+import { reduceAlerts, type AlertInput } from '../../src/monitoring/alerts/reduce.ts';
+import { CHECK_RULE, type Observation } from '../../src/monitoring/alerts/alarm-rules.ts';
+import { newSubject, type AlertEvent, type SubjectState } from '../../src/monitoring/alerts/state.ts';
 
 /** The person who handles the alerts. */
 export const person = { id: 'olga', name: 'Olga' };

@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { startPrivateRedis } from '../../sandbox/redis.ts';
 import type { PrivateRedis } from '../../sandbox/redis.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../src/jobs/engine.ts';
+import { openBase, type Base, type EngineOptions } from '../../src/jobs/engine.ts';
+import { type MonitoredEngine, openMonitoredEngine } from '../../src/monitoring/index.ts';
 
 export type { PrivateRedis } from '../../sandbox/redis.ts';
 
@@ -17,8 +18,8 @@ export function freshPrefix(): string {
 }
 
 /** Opens an engine for a bot, and a worker's connection to write with, under their own prefix. Close both. */
-export function openBaseAndEngine({ url }: PrivateRedis, prefix = freshPrefix()): [Base, Engine] {
+export function openBaseAndEngine({ url }: PrivateRedis, prefix = freshPrefix()): [Base, MonitoredEngine] {
   const endpoint = parseRedisUrl(url);
   const options: EngineOptions = { endpoint, prefix, sweepMs: 200, warn: () => undefined };
-  return [openBase(options), openEngine(options)];
+  return [openBase(options), openMonitoredEngine(options)];
 }

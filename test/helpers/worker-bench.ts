@@ -7,8 +7,9 @@ import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory, type Inventory } from '../../src/inventory/index.ts';
-import { openEngine, type Closer, type Engine, type RunState } from '../../src/jobs/index.ts';
-import { startWorker, type WorkerSettings } from '../../src/jobs/start-worker.ts';
+import type { Closer, RunState } from '../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
+import { startMonitoringWorker, type MonitoringWorkerSettings } from '../../src/monitoring/worker.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { withRealHashes } from '../modules/operations.ts';
@@ -28,12 +29,12 @@ approvals: { disruptive: { approvals: 1, by: [everyone] }, destructive: { approv
 
 /** An engine on a real Redis, workers, and simulated hosts behind real SSH servers. */
 export interface WorkerBench {
-  engine: Engine;
+  engine: MonitoredEngine;
   fleet: Fleet;
   inventory: Inventory;
   credentialsDirectory: string;
   knownHostsFile: string;
-  startWorker(settings?: Partial<WorkerSettings>): Promise<{ close: Closer }>;
+  startWorker(settings?: Partial<MonitoringWorkerSettings>): Promise<{ close: Closer }>;
   prefix: string;
   /** With `breakGlass`, no approval is needed. */
   start(command: ModuleRequest, breakGlass?: { reason: string }): Promise<string>;
@@ -67,7 +68,7 @@ export async function openWorkerBench(
   site.pinHosts(fleet.knownHosts);
   const endpoint = parseRedisUrl(server.url);
   const common = { endpoint, prefix: freshPrefix(), sweepMs: 200, warn: () => undefined };
-  const engine = openEngine(common);
+  const engine = openMonitoredEngine(common);
   closers.push(() => engine.close());
   let interactions = 0;
   const interaction = () => `interaction-${(interactions += 1)}`;
@@ -90,7 +91,7 @@ export async function openWorkerBench(
     credentialsDirectory: site.credentialsDirectory,
     knownHostsFile: site.knownHostsFile,
     async startWorker(settings) {
-      const worker = await startWorker({
+      const worker = await startMonitoringWorker({
         ...common,
         inventory,
         modules,

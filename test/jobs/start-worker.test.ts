@@ -1,6 +1,6 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { KNOWN_HOSTS_SUBJECT } from '../../src/jobs/alerts/state.ts';
+import { KNOWN_HOSTS_SUBJECT } from '../../src/monitoring/alerts/state.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { causeOfAlert } from '../../src/presenters/alert-messages.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';

@@ -4,7 +4,7 @@ import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { TASKS } from '../../src/commands/verbs/help.ts';
 import { CommandError, HostError } from '../../src/core/errors.ts';
-import type { Alert, SubjectState } from '../../src/jobs/index.ts';
+import type { Alert, SubjectState } from '../../src/monitoring/index.ts';
 import { toValue, type CheckResult, type Count } from '../../src/modules/contract/checks.ts';
 import { findModule, MODULES } from '../../src/modules/index.ts';
 import { alertMessage, failedChecksMessage, alertsMessage } from '../../src/presenters/alert-messages.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import { createRedact, Secret } from '../../src/core/secret.ts';
-import { CHECK_RULE, REPORTED_RULE, type Observation } from '../../src/jobs/alerts/alarm-rules.ts';
-import { reduceAlerts, type AlertInput } from '../../src/jobs/alerts/reduce.ts';
-import { newSubject, type SubjectState } from '../../src/jobs/alerts/state.ts';
+import { CHECK_RULE, REPORTED_RULE, type Observation } from '../../src/monitoring/alerts/alarm-rules.ts';
+import { reduceAlerts, type AlertInput } from '../../src/monitoring/alerts/reduce.ts';
+import { newSubject, type SubjectState } from '../../src/monitoring/alerts/state.ts';
 import { formatPage, listDueAlerts } from '../../src/presenters/page.ts';
 import { at, observation, person } from '../helpers/played-alerts.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { LatestResults } from '../../src/jobs/alerts/latest-results.ts';
+import type { LatestResults } from '../../src/monitoring/alerts/latest-results.ts';
 import { toValue, type CheckResult, type Count } from '../../src/modules/contract/checks.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { summarizePlatform, type PlatformFacts } from '../../src/presenters/platform.ts';

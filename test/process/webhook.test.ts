@@ -2,8 +2,8 @@ import { request } from 'node:http';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { Secret } from '../../src/core/secret.ts';
-import { alertmanagerWebhook, readAlertmanager } from '../../src/jobs/alerts/alertmanager.ts';
-import type { AlertReport } from '../../src/jobs/index.ts';
+import { alertmanagerWebhook, readAlertmanager } from '../../src/monitoring/alerts/alertmanager.ts';
+import type { AlertReport } from '../../src/monitoring/index.ts';
 import { serveHealth, type Health } from '../../src/process/health.ts';
 import { WebhookRefusal } from '../../src/process/webhook.ts';
 

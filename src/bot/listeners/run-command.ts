@@ -2,7 +2,8 @@ import type { Logger } from 'pino';
 import type { ExecuteRemotely } from '../../commands/remote.ts';
 import type { Clock } from '../../core/clock.ts';
 import { CommandError, ExternalError, KeybuzzError, RefusedError } from '../../core/errors.ts';
-import type { Engine, Interaction, RunState } from '../../jobs/index.ts';
+import type { Interaction, RunState } from '../../jobs/index.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import { messageFor, type Message } from '../../presenters/message/message.ts';
 import { bold, code, quoted, say, time } from '../../presenters/message/rich-text.ts';
 import { errorMessage, replyMessage } from '../../presenters/reply-messages.ts';
@@ -18,7 +19,7 @@ import type { MayUse } from '../reporters/private-reply.ts';
 import { slackMessage, type SlackMessage } from '../views/slack-message.ts';
 
 export interface InteractionParts {
-  engine: Pick<Engine, 'run' | 'messageRefs' | 'alerts'>;
+  engine: Pick<MonitoredEngine, 'run' | 'messageRefs' | 'alerts'>;
   rateLimits: RateLimits;
   execute: ExecuteRemotely;
   workspace: Workspace;

@@ -1,4 +1,4 @@
-import type { Alert, Engine, SubjectState } from '../../jobs/index.ts';
+import type { Alert, MonitoredEngine, SubjectState } from '../../monitoring/index.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
 import { COLLECTIONS, isList } from '../../presenters/alert-checks.ts';
@@ -31,7 +31,7 @@ import { CONTINUE, editOrReply, RELOAD_MS, throwIfStopping, type Next } from './
 import type { Note } from './run-thread.ts';
 
 export interface AlertReporterParts extends Omit<PostingParts, 'engine'>, EditingParts {
-  engine: Pick<Engine, 'adopted' | 'alerts' | 'runs' | 'messageRefs' | 'output'>;
+  engine: Pick<MonitoredEngine, 'adopted' | 'alerts' | 'runs' | 'messageRefs' | 'output'>;
   /** Where alerts are posted; undefined: nowhere. */
   opsChannel: string | undefined;
   /** URL of the workspace, with a slash at its end; empty when it isn't known. */
@@ -164,7 +164,7 @@ async function proceed(report: Report): Promise<Next> {
 
 /** Finds a module's last change in a list of runs that is at most `maxAgeMs` old. */
 function createLastChangeFinder({ engine, workspaceUrl, clock }: AlertReporterParts) {
-  let read: { atMs: number; runs: Awaited<ReturnType<Engine['runs']>> } | undefined;
+  let read: { atMs: number; runs: Awaited<ReturnType<MonitoredEngine['runs']>> } | undefined;
   return async (module: string, maxAgeMs: number): Promise<LastChange | undefined> => {
     if (read === undefined || Math.abs(clock.nowMs() - read.atMs) > maxAgeMs) {
       read = {

@@ -1,6 +1,7 @@
 import { RefusedError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
-import type { Engine, Interaction } from '../../jobs/index.ts';
+import type { Interaction } from '../../jobs/index.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { slackRefusal } from '../connection/slack-errors.ts';
 import { line, section } from '../views/mrkdwn.ts';
@@ -15,7 +16,7 @@ import {
 } from './messages.ts';
 
 export interface ExportParts extends Omit<PostingParts, 'engine' | 'opsChannel'> {
-  engine: Pick<Engine, 'alerts'>;
+  engine: Pick<MonitoredEngine, 'alerts'>;
   signal: AbortSignal;
 }
 

@@ -1,4 +1,4 @@
-import type { Engine } from '../../jobs/index.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import { digestMessage, type Digest } from '../../presenters/digest.ts';
 import { slackRefusal } from '../connection/slack-errors.ts';
 import { slackMessage } from '../views/slack-message.ts';
@@ -6,7 +6,7 @@ import { linksTo, postedTs, postOnce, type PostingParts, type MessageRefFields }
 import { throwIfStopping } from './report-loop.ts';
 
 export interface DigestReporterParts extends Omit<PostingParts, 'engine'> {
-  engine: Pick<Engine, 'digests' | 'messageRefs' | 'alerts'>;
+  engine: Pick<MonitoredEngine, 'digests' | 'messageRefs' | 'alerts'>;
   /** URL of the workspace, with a slash at its end. */
   workspaceUrl: string;
   /** Where it is posted; undefined: nowhere. */

@@ -3,7 +3,8 @@ import type { Logger } from 'pino';
 import type { Readable, Rights } from '../../commands/visibility.ts';
 import type { Clock } from '../../core/clock.ts';
 import { hashJson } from '../../core/hash.ts';
-import type { Closer, Engine, RunState } from '../../jobs/index.ts';
+import type { Closer, RunState } from '../../jobs/index.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import { isChange } from '../../modules/contract/plan.ts';
 import { MODULES } from '../../modules/index.ts';
 import { summarizePlatform } from '../../presenters/platform.ts';
@@ -14,7 +15,7 @@ import { homeView, type Home, type LinkedRun } from '../views/home.ts';
 import { linkTo } from './messages.ts';
 
 export interface HomeParts {
-  engine: Pick<Engine, 'alerts' | 'runs' | 'messageRefs' | 'throttle'>;
+  engine: Pick<MonitoredEngine, 'alerts' | 'runs' | 'messageRefs' | 'throttle'>;
   clients: SlackClients;
   clock: Clock;
   logger: Logger;

@@ -2,7 +2,8 @@ import type { Logger } from 'pino';
 import type { Clock } from '../../core/clock.ts';
 import { ExternalError } from '../../core/errors.ts';
 import { hashJson } from '../../core/hash.ts';
-import type { Engine, RunState } from '../../jobs/index.ts';
+import type { RunState } from '../../jobs/index.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import type { Digest } from '../../presenters/digest.ts';
 import { TIMEOUT_MS, type SlackClients } from '../connection/clients.ts';
 import type { RateLimits } from '../connection/rate-limits.ts';
@@ -14,7 +15,7 @@ import type { SlackMessage } from '../views/slack-message.ts';
 export type MessageRefFields = Record<string, string>;
 
 export interface PostingParts {
-  engine: Pick<Engine, 'messageRefs'>;
+  engine: Pick<MonitoredEngine, 'messageRefs'>;
   clients: SlackClients;
   rateLimits: RateLimits;
   clock: Clock;
@@ -322,7 +323,7 @@ export async function editMessage(parts: EditingParts, edit: Edit): Promise<Edit
 
 /** The link to a run's message; empty when there is none or the workspace's URL isn't known. */
 export async function linkTo(
-  engine: Pick<Engine, 'messageRefs'>,
+  engine: Pick<MonitoredEngine, 'messageRefs'>,
   workspaceUrl: string,
   { runId }: Pick<RunState, 'runId'>,
 ): Promise<string> {
@@ -333,7 +334,7 @@ export async function linkTo(
 
 /** The addresses of the messages that a digest names, by run or alert; empty for others. */
 export async function linksTo(
-  engine: Pick<Engine, 'messageRefs' | 'alerts'>,
+  engine: Pick<MonitoredEngine, 'messageRefs' | 'alerts'>,
   workspaceUrl: string,
   { approvals, paused, unreviewed, changes, alerts }: Digest,
 ): Promise<(id: string) => string> {

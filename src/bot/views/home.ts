@@ -1,5 +1,6 @@
 import type { ActionsBlock, Button, HomeView, KnownBlock, SectionBlock } from '@slack/types';
-import type { RunState, SubjectState } from '../../jobs/index.ts';
+import type { RunState } from '../../jobs/index.ts';
+import type { SubjectState } from '../../monitoring/index.ts';
 import { causeOfAlert } from '../../presenters/alert-messages.ts';
 import type { ModuleStatus } from '../../presenters/platform.ts';
 import { bold, link, say, time } from '../../presenters/message/rich-text.ts';

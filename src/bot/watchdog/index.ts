@@ -1,7 +1,8 @@
 import type { BotConfig } from '../../config/index.ts';
 import { repeat } from '../../core/repeat.ts';
 import { createRedact } from '../../core/secret.ts';
-import { watchMonitor, type Closer } from '../../jobs/index.ts';
+import type { Closer } from '../../jobs/index.ts';
+import { watchMonitor } from '../../monitoring/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
 import { secretsIn } from '../../process/lifecycle.ts';
 import { boltLogger, createClients } from '../connection/clients.ts';

@@ -7,8 +7,8 @@ import {
   reportCondition,
   type Alert,
   type AlertRules,
-  type Engine,
-} from '../../jobs/index.ts';
+  type MonitoredEngine,
+} from '../../monitoring/index.ts';
 import { BACKUP } from '../../modules/backup/index.ts';
 import { formatPage, listDueAlerts } from '../../presenters/page.ts';
 import { linkTo } from '../reporters/messages.ts';
@@ -18,7 +18,7 @@ const PAGE_EVERY_MS = 5 * 60_000;
 const RETRY_MS = 30_000;
 
 export interface PagerParts {
-  engine: Pick<Engine, 'alerts' | 'throttle' | 'nowMs'>;
+  engine: Pick<MonitoredEngine, 'alerts' | 'throttle' | 'nowMs'>;
   paging: BotConfig['paging'];
   rules: () => AlertRules;
   /** Empty until Slack was reached. */

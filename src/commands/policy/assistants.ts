@@ -2,7 +2,7 @@ import { DAY_MS } from '../../core/clock.ts';
 import { BusyError, RefusedError } from '../../core/errors.ts';
 import { formatDuration, listNames } from '../../core/text.ts';
 import { visibleText } from '../../core/visible-text.ts';
-import type { Engine } from '../../jobs/engine.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import type { StartRequest } from '../../jobs/run/events.ts';
 import { hasEffect } from '../../modules/contract/plan.ts';
 import type { Spec, Values } from '../grammar/spec.ts';
@@ -12,7 +12,7 @@ import type { Actor } from './rules.ts';
 import type { PolicyVerb } from './schema.ts';
 
 type Descriptor = Spec & { policy: readonly PolicyVerb[] };
-type Started = ReturnType<Engine['startRun']>;
+type Started = ReturnType<MonitoredEngine['startRun']>;
 
 export const REASON_LENGTH_MAX = 300;
 
@@ -50,7 +50,7 @@ export function isProposal({ via }: Actor, { plan, previewOnly }: Requested): bo
 }
 
 /** Throws BusyError unless a worker is running. Unlike a person, an assistant can't start one. */
-export async function requireWorker(engine: Engine): Promise<void> {
+export async function requireWorker(engine: MonitoredEngine): Promise<void> {
   if (await engine.hasWorker()) return;
   throw new BusyError('No worker is running.', {
     code: 'KEYBUZZ_NO_WORKER',
@@ -58,7 +58,7 @@ export async function requireWorker(engine: Engine): Promise<void> {
   });
 }
 
-async function startWithinDailyLimit(engine: Engine, request: StartRequest): Started {
+async function startWithinDailyLimit(engine: MonitoredEngine, request: StartRequest): Started {
   const waitMs = await engine.throttle(`assistant:${request.person.id}`, { max: RUNS_A_DAY, perMs: DAY_MS });
   if (waitMs === 0) return engine.startRun(request);
   throw new BusyError(`You have started ${RUNS_A_DAY} runs within a day.`, {
@@ -67,7 +67,7 @@ async function startWithinDailyLimit(engine: Engine, request: StartRequest): Sta
   });
 }
 
-async function startWithinLimit(engine: Engine, request: StartRequest): Started {
+async function startWithinLimit(engine: MonitoredEngine, request: StartRequest): Started {
   const kindOf = ({ proposal }: Pick<StartRequest, 'proposal'>) => (proposal === undefined ? 'reads' : 'proposals');
   const kind = kindOf(request);
   const open = (await engine.runs({ limit: Infinity, openOnly: true })).filter(

@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
-import type { Engine } from '../../jobs/engine.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { highestRisk, type Plan } from '../../modules/contract/plan.ts';
@@ -43,7 +43,7 @@ export interface Caller {
 }
 
 export interface ExecuteDeps {
-  engine: Engine;
+  engine: MonitoredEngine;
   inventory: Inventory;
   /** Gives the current policy; may throw ConfigError. */
   policy: () => Policy;

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { configError, type ValidationError } from '../../core/errors.ts';
 import { readYaml } from '../../core/yaml-lines.ts';
 import { count, withoutFullStop } from '../../core/text.ts';
-import { isFromAlertmanager, OWN_SUBJECTS } from '../../jobs/alerts/state.ts';
+import { isFromAlertmanager, OWN_SUBJECTS } from '../../monitoring/alerts/state.ts';
 import { RISKS, type Risk } from '../../modules/contract/plan.ts';
 import { DURATION, durationSeconds } from '../grammar/durations.ts';
 import { LOGIN } from '../grammar/parameters.ts';

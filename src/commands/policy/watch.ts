@@ -1,9 +1,9 @@
 import { repeat } from '../../core/repeat.ts';
 import { listNames } from '../../core/text.ts';
-import { reportCondition, watchCondition, type ConditionWatch } from '../../jobs/alerts/condition-alerts.ts';
-import { FREEZE_SUBJECT, POLICY_SUBJECT, TOTP_SUBJECT } from '../../jobs/alerts/state.ts';
+import { reportCondition, watchCondition, type ConditionWatch } from '../../monitoring/alerts/condition-alerts.ts';
+import { FREEZE_SUBJECT, POLICY_SUBJECT, TOTP_SUBJECT } from '../../monitoring/alerts/state.ts';
 import { freezeSentence } from '../../jobs/approvals/change-freeze.ts';
-import type { Engine } from '../../jobs/engine.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import type { Closer } from '../../jobs/store/types.ts';
 import { policyErrorSentence, type PolicyFile } from './file.ts';
 import { shownNames } from './rules.ts';
@@ -12,7 +12,7 @@ import type { Policy } from './schema.ts';
 const EVERY_MS = 5_000;
 
 export interface PolicyAndFreezeWatch {
-  engine: Pick<Engine, 'alerts' | 'frozen'>;
+  engine: Pick<MonitoredEngine, 'alerts' | 'frozen'>;
   policyFile: PolicyFile;
   /** This machine's name: another one may have another policy.yaml. */
   machine: string;
@@ -38,7 +38,7 @@ export function reportFreeze(engine: PolicyAndFreezeWatch['engine']): Promise<vo
 
 /** Alerts while somebody's one-time codes are locked: a thief may be guessing them. */
 export function watchCodes(
-  { alerts, totp }: Pick<Engine, 'alerts' | 'totp'>,
+  { alerts, totp }: Pick<MonitoredEngine, 'alerts' | 'totp'>,
   policy: () => Policy,
   { warn, everyMs }: Pick<ConditionWatch, 'warn' | 'everyMs'>,
 ): Closer {
@@ -51,7 +51,10 @@ export function watchCodes(
 }
 
 /** Enters the policy into the audit log, unless it was entered last. Throws ExternalError when Redis does not answer. */
-export async function auditPolicy(engine: Pick<Engine, 'recordPolicy'>, { fileHash, people }: Policy): Promise<void> {
+export async function auditPolicy(
+  engine: Pick<MonitoredEngine, 'recordPolicy'>,
+  { fileHash, people }: Policy,
+): Promise<void> {
   if (fileHash === undefined) return;
   const accounts = Object.entries(people).flatMap(([id, { logins, slack }]) => [
     ...logins.map((login) => `login ${login} as ${id}`),
@@ -62,7 +65,7 @@ export async function auditPolicy(engine: Pick<Engine, 'recordPolicy'>, { fileHa
 
 /** Enters each new policy into the audit log within seconds, even if nobody gives a command under it. */
 export function watchPolicyVersions(
-  engine: Pick<Engine, 'recordPolicy'>,
+  engine: Pick<MonitoredEngine, 'recordPolicy'>,
   policy: () => Policy,
   { warn, everyMs }: Pick<ConditionWatch, 'warn' | 'everyMs'>,
 ): Closer {

@@ -1,6 +1,6 @@
 import { select, type Host } from '../../inventory/index.ts';
-import type { LatestResults } from '../../jobs/alerts/latest-results.ts';
-import type { SubjectState } from '../../jobs/alerts/state.ts';
+import type { LatestResults } from '../../monitoring/alerts/latest-results.ts';
+import type { SubjectState } from '../../monitoring/alerts/state.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isPassing, ONE_PRIMARY, type HostService } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';

@@ -1,4 +1,4 @@
-import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT, TEST_SUBJECT } from '../../jobs/alerts/state.ts';
+import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT, TEST_SUBJECT } from '../../monitoring/alerts/state.ts';
 import type { Explanation } from '../../modules/contract/checks.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
 import type { Reply } from '../../presenters/reply.ts';

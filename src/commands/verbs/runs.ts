@@ -1,6 +1,6 @@
 import { CommandError } from '../../core/errors.ts';
 import { findHost, hostNamed } from '../../inventory/index.ts';
-import type { Engine } from '../../jobs/engine.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
 import type { Reply } from '../../presenters/reply.ts';
@@ -165,7 +165,7 @@ function prepareServiceLog(
 const RUN_SHAPE = /^[a-z]{4,6}-[a-z]{4,6}$/;
 
 /** Once a cluster is known, any word that is unlike a run ID may be an app. Throws CommandError if more follows an app. */
-async function meansApp(engine: Engine, word: string, next: string): Promise<boolean> {
+async function meansApp(engine: MonitoredEngine, word: string, next: string): Promise<boolean> {
   const apps = await engine.knownApps();
   const isApp = word.includes('/') || isKnownApp(word, apps);
   if (next === '') return isApp || (apps.length > 0 && !RUN_SHAPE.test(word));

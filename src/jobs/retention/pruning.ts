@@ -1,24 +1,21 @@
 import { DAY_MS } from '../../core/clock.ts';
 import { repeat } from '../../core/repeat.ts';
-import { openAlerts } from '../alerts/alerts.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import type { Closer } from '../store/types.ts';
-import { pruneAlerts } from './alerts.ts';
 import { pruneRuns } from './runs.ts';
 
-const SWEEPS_APART = 60;
+/** Expired data is removed once in this many sweeps. */
+export const SWEEPS_APART = 60;
 
 /** Keeps Redis small. It has its own timer, so that a backlog does not hold up the sweep. */
 export function startPruning(
   { store, queues, warn }: Pick<WorkerContext, 'store' | 'queues' | 'warn'>,
   sweepMs: number,
 ): Closer {
-  const alerts = openAlerts(store, queues, warn);
   const stop = new AbortController();
 
   async function prune(): Promise<void> {
     await pruneRuns(store, stop.signal);
-    await pruneAlerts(store, alerts);
     await queues.dropReports(DAY_MS);
   }
 

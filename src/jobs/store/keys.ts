@@ -28,6 +28,8 @@ export interface Keys {
   hello(hash: string): string;
   /** Set: the installation IDs that workers have in their files. */
   installationIds: string;
+  /** String: exists from when a worker notices that Redis has lost its data until the change freeze ends. */
+  dataLoss: string;
   /** String with expiry: the worker that swept last. */
   sweep: string;
   /** String with expiry: the text of a previewed script, by its SHA-256; it contains no secrets. */
@@ -79,7 +81,7 @@ export interface Keys {
   /** String: what the monitor last saw of the Hetzner project, as JSON. */
   hetznerSnapshot: string;
   /** Sorted set, bounded: the actions that runs have requested from Hetzner, as JSON, by time (epoch ms). */
-  hetznerIntents: string;
+  hetznerRequests: string;
   /** Hash: module -> the services or apps that the monitor expects to see again, as JSON. */
   seen: string;
   /** Hash: module -> when its adoption was undone (epoch ms). */
@@ -130,6 +132,7 @@ export function createKeys(prefix: string): Keys {
     replies: at('replies'),
     hello: (hash) => at('hello', hash),
     installationIds: at('installation-ids'),
+    dataLoss: at('data-loss'),
     sweep: at('sweep'),
     script: (hash) => at('script', hash),
     output: (runId) => at('run', runId, 'output'),
@@ -155,7 +158,7 @@ export function createKeys(prefix: string): Keys {
     adopted: at('adopted'),
     knownApps: at('known-apps'),
     hetznerSnapshot: at('hetzner', 'snapshot'),
-    hetznerIntents: at('hetzner', 'intents'),
+    hetznerRequests: at('hetzner', 'intents'),
     seen: at('seen'),
     released: at('released'),
     deployed: at('deployed'),

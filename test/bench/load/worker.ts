@@ -2,7 +2,7 @@ import { serveCommands } from '../../../src/cli/serve-commands.ts';
 import { loadWorkerConfig } from '../../../src/config/index.ts';
 import { createRedact } from '../../../src/core/secret.ts';
 import { getSshPort } from '../../../src/inventory/index.ts';
-import { startWorker } from '../../../src/jobs/start-worker.ts';
+import { startMonitoringWorker } from '../../../src/monitoring/worker.ts';
 import { openLog, runProcess, secretsIn } from '../../../src/process/lifecycle.ts';
 import { assembleLoad, load } from './module.ts';
 
@@ -15,7 +15,7 @@ const { redis: endpoint, redisPrefix: prefix, inventory, credentialsDirectory, l
 const code = await runProcess({
   log,
   open: async () => {
-    const worker = await startWorker({
+    const worker = await startMonitoringWorker({
       endpoint,
       prefix,
       inventory,

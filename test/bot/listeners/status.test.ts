@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { saveLatestResults, writeMonitored } from '../../../src/jobs/alerts/latest-results.ts';
+import { saveLatestResults, writeMonitored } from '../../../src/monitoring/alerts/latest-results.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { openAlertBench, until } from '../alert-bench.ts';
 

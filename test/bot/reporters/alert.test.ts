@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import type { Message } from '../../../sandbox/slack/index.ts';
 import { SILENCE_MODAL } from '../../../src/bot/views/modals.ts';
-import { POLICY_SUBJECT, watchCondition } from '../../../src/jobs/index.ts';
-import { REPORTED_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
+import { POLICY_SUBJECT, watchCondition } from '../../../src/monitoring/index.ts';
+import { REPORTED_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { openAlertBench, until } from '../alert-bench.ts';

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { Queue } from 'bullmq';
 import { Redis } from 'ioredis';
-import { saveLatestResults, writeMonitored } from '../../../src/jobs/alerts/latest-results.ts';
+import { saveLatestResults, writeMonitored } from '../../../src/monitoring/alerts/latest-results.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { HOME_ACTION_IDS } from '../../../src/bot/views/home.ts';
 import { RUN_MODAL } from '../../../src/bot/views/modals.ts';
-import { saveLatestResults, writeMonitored } from '../../../src/jobs/alerts/latest-results.ts';
+import { saveLatestResults, writeMonitored } from '../../../src/monitoring/alerts/latest-results.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { openAlertBench, until } from '../alert-bench.ts';
 

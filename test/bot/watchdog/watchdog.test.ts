@@ -9,8 +9,9 @@ import { createPager, type PagerParts } from '../../../src/bot/watchdog/pager.ts
 import { postText } from '../../../src/bot/watchdog/post.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { createRedact, Secret } from '../../../src/core/secret.ts';
-import { saveLatestResults, writeMonitored } from '../../../src/jobs/alerts/latest-results.ts';
-import { openBase, openEngine, type Base, type Engine } from '../../../src/jobs/engine.ts';
+import { saveLatestResults, writeMonitored } from '../../../src/monitoring/alerts/latest-results.ts';
+import { openBase, type Base } from '../../../src/jobs/engine.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../../src/monitoring/index.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { observation, person } from '../../helpers/played-alerts.ts';
@@ -18,7 +19,7 @@ import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
 let redis: PrivateRedis;
 let base: Base;
-let engine: Engine;
+let engine: MonitoredEngine;
 let port: number;
 let elapsedMs: number;
 let log: string[];
@@ -42,7 +43,7 @@ beforeAll(async () => {
   [redis, port] = await Promise.all([startRedis(), freePort()]);
   await once(server.listen(port, '127.0.0.1'), 'listening');
   const options = { endpoint: parseRedisUrl(redis.url), prefix: 'test', sweepMs: 1000, warn: () => undefined };
-  [base, engine] = [openBase(options), openEngine(options)];
+  [base, engine] = [openBase(options), openMonitoredEngine(options)];
 });
 afterAll(async () => {
   server.close().closeAllConnections();

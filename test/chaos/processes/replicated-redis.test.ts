@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { openEngine, type Engine } from '../../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../../src/monitoring/index.ts';
 import { countReplicas } from '../../../src/jobs/store/redis.ts';
 import { until } from '../../fleet/host/process.ts';
 import { freshPrefix } from '../../helpers/redis.ts';
@@ -13,13 +13,13 @@ const TOLD = { observations: [], isWhole: true };
 
 describe('behind Sentinel', () => {
   let guarded: SentinelRedis;
-  let engine: Engine;
+  let engine: MonitoredEngine;
   let thaw: () => void = () => undefined;
 
   beforeAll(async () => {
     guarded = await startSentinelRedis();
     const endpoint = parseRedisUrl(guarded.url);
-    engine = openEngine({ endpoint, prefix: freshPrefix(), sweepMs: 1_000, warn: () => undefined });
+    engine = openMonitoredEngine({ endpoint, prefix: freshPrefix(), sweepMs: 1_000, warn: () => undefined });
     await engine.ping();
   });
 

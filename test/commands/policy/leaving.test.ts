@@ -8,7 +8,7 @@ import { createExecute, type Execute, type Identity } from '../../../src/command
 import { openConfiguredPolicy } from '../../../src/commands/open.ts';
 import { watchPolicyVersions } from '../../../src/commands/policy/watch.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { openEngine, type Engine } from '../../../src/jobs/index.ts';
+import { openMonitoredEngine, type MonitoredEngine } from '../../../src/monitoring/index.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { createPolicy } from '../../../src/setup/policy.ts';
@@ -25,7 +25,7 @@ const inventory = { ...wholeInventory, hosts: wholeInventory.hosts.filter(({ nam
 const directory = mkdtempSync(join(tmpdir(), 'keybuzz-leaving-'));
 const policyFile = join(directory, 'policy.yaml');
 let server: PrivateRedis;
-let engine: Engine;
+let engine: MonitoredEngine;
 let execute: Execute;
 
 const savePolicy = (...people: (typeof OLGA)[]) => writeFileSync(policyFile, createPolicy(people, true));
@@ -44,7 +44,7 @@ beforeAll(async () => {
 beforeEach(() => {
   savePolicy(OLGA, ANNE);
   const endpoint = parseRedisUrl(server.url);
-  engine = openEngine({ endpoint, prefix: freshPrefix(), sweepMs: 1000, warn: () => undefined });
+  engine = openMonitoredEngine({ endpoint, prefix: freshPrefix(), sweepMs: 1000, warn: () => undefined });
   const policy = openConfiguredPolicy({ policyFile, inventory }).current;
   execute = createExecute({ engine, inventory, policy, modules: MODULES, hashScript });
 });

@@ -17,7 +17,7 @@ import {
   reviewEvent,
   type Decision,
 } from '../../../src/jobs/approvals/decisions.ts';
-import type { Engine } from '../../../src/jobs/engine.ts';
+import type { MonitoredEngine } from '../../../src/monitoring/index.ts';
 import { heldBySomeoneElse, type LockInfo } from '../../../src/jobs/locks/locks.ts';
 import type { EventBody, Person } from '../../../src/jobs/run/events.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
@@ -165,7 +165,7 @@ export function buildDependencies(visitor: Visitor, { lock, run, frozenBy }: Cir
         resolve(findRun(decision.runId));
       });
   };
-  const engine: Engine = {
+  const engine: MonitoredEngine = {
     ...base,
     nowMs: () => nowMs,
     frozen: () => Promise.resolve(freeze),

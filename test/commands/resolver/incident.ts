@@ -1,9 +1,9 @@
 import { createExecute, type Reply } from '../../../src/commands/index.ts';
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { CommandError, KeybuzzError } from '../../../src/core/errors.ts';
-import type { LatestResults } from '../../../src/jobs/alerts/latest-results.ts';
-import { newSubject, type Alert } from '../../../src/jobs/alerts/state.ts';
-import type { Engine } from '../../../src/jobs/engine.ts';
+import type { LatestResults } from '../../../src/monitoring/alerts/latest-results.ts';
+import { newSubject, type Alert } from '../../../src/monitoring/alerts/state.ts';
+import type { MonitoredEngine } from '../../../src/monitoring/index.ts';
 import type { CheckResult, HostService } from '../../../src/modules/contract/checks.ts';
 import { isChange } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
@@ -75,7 +75,7 @@ interface Outcome {
 }
 
 /** An engine that notes what it is asked to do, and stays as it is. */
-function recording(engine: Engine, outcome: Outcome): Engine {
+function recording(engine: MonitoredEngine, outcome: Outcome): MonitoredEngine {
   const scratch = fakeEngine();
   const note =
     <Args extends unknown[], Result>(name: string, act: (...args: Args) => Result) =>
@@ -118,7 +118,7 @@ function recording(engine: Engine, outcome: Outcome): Engine {
   };
 }
 
-function execute(engine: Engine, text: string, login: string): Promise<Reply> {
+function execute(engine: MonitoredEngine, text: string, login: string): Promise<Reply> {
   const deps = { engine, inventory, policy: () => POLICY, modules: MODULES, hashScript };
   return createExecute(deps)(text, { identity: { via: 'terminal', login }, channel: '', interaction: text });
 }

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Delivery } from '../../../sandbox/slack/index.ts';
-import { CHECK_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
-import { HOSTS_SUBJECT, findSeverity, type RunState } from '../../../src/jobs/index.ts';
+import { CHECK_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
+import type { RunState } from '../../../src/jobs/index.ts';
+import { HOSTS_SUBJECT, findSeverity } from '../../../src/monitoring/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { findMessages, readable, findRootMessages } from '../../helpers/slack/messages.ts';

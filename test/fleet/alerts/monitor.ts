@@ -1,7 +1,12 @@
 import type { Message } from '../../../sandbox/slack/index.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { CHECK_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
-import { openEngine, type Alert, type AlertEvent, type Engine } from '../../../src/jobs/index.ts';
+import { CHECK_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
+import {
+  openMonitoredEngine,
+  type Alert,
+  type AlertEvent,
+  type MonitoredEngine,
+} from '../../../src/monitoring/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Started } from '../../helpers/deployment.ts';
 import { keyIn, readable, findRootMessages } from '../../helpers/slack/messages.ts';
@@ -29,7 +34,7 @@ export interface Opened {
 
 /** Two deployed modules, and a monitor that starts on demand. */
 export interface Watched extends LiveDeployment {
-  engine: Engine;
+  engine: MonitoredEngine;
   /** Kills the process and starts another of its kind; the new worker monitors the modules. */
   restart(kind: 'bot' | 'worker'): Promise<void>;
   /** Injects a fault and waits for the subject's next alert in the channel. Also times a round of `module`'s checks. */
@@ -61,7 +66,7 @@ export function recoveredMs({ roundMs }: Opened): number {
 
 function watchMonitor(
   real: LiveDeployment,
-  engine: Engine,
+  engine: MonitoredEngine,
 ): Pick<Watched, 'injectFault' | 'untilShown' | 'untilResolved' | 'posted' | 'changes'> {
   const { slack } = real;
   const ofAlerts = () => slack.messages('#ops').filter((message) => keyIn(message).key.startsWith('alert-'));
@@ -104,7 +109,7 @@ function watchMonitor(
 /** Adds to a deployment what follows its monitor. Nothing is monitored before the worker is restarted. */
 export function watchDeployment(real: LiveDeployment): Watched {
   const endpoint = parseRedisUrl(real.redis.url);
-  const engine = openEngine({ endpoint, prefix: 'keybuzz', sweepMs: 500, warn: () => undefined });
+  const engine = openMonitoredEngine({ endpoint, prefix: 'keybuzz', sweepMs: 500, warn: () => undefined });
   const running: Record<'bot' | 'worker', Started> = { bot: real.bot, worker: real.worker };
   return {
     ...real,

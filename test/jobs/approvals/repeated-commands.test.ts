@@ -3,7 +3,8 @@ import { createExecute } from '../../../src/commands/index.ts';
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../../src/commands/verbs/index.ts';
 import { openAuditLog } from '../../../src/jobs/audit/audit-log.ts';
-import type { Engine, Base } from '../../../src/jobs/engine.ts';
+import type { Base } from '../../../src/jobs/engine.ts';
+import type { MonitoredEngine } from '../../../src/monitoring/index.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { hashScript, inventory, modules } from '../../commands/fakes.ts';
 import { until } from '../../fleet/host/process.ts';
@@ -23,7 +24,7 @@ const OVERTAKEN = { code: 'KEYBUZZ_OVERTAKEN' };
 describe('a repeated command about a freeze, a lock, an alert or a code', () => {
   let server: PrivateRedis;
   let base: Base;
-  let engine: Engine;
+  let engine: MonitoredEngine;
 
   beforeAll(async () => {
     server = await startRedis();

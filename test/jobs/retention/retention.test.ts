@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { REPORTED_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
-import { observeServices } from '../../../src/jobs/monitor/service-alerts.ts';
+import { REPORTED_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
+import { observeServices } from '../../../src/monitoring/monitor/service-alerts.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { compressLog, readEntries } from '../../../src/jobs/store/log-entries.ts';

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '../../../src/core/clock.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { openAlertStore } from '../../../src/jobs/alerts/store.ts';
+import { openAlertStore } from '../../../src/monitoring/alerts/store.ts';
 import { enterEnds } from '../../../src/jobs/audit/audit-log.ts';
 import { openAudit } from '../../../src/jobs/audit/search.ts';
 import { openBase } from '../../../src/jobs/engine.ts';
-import { pruneAlerts } from '../../../src/jobs/retention/alerts.ts';
+import { pruneAlerts } from '../../../src/monitoring/alerts/retention.ts';
 import { pruneRuns } from '../../../src/jobs/retention/runs.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';

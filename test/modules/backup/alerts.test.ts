@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from '@jest/globals';
-import { CHECK_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
-import { reduceAlerts } from '../../../src/jobs/alerts/reduce.ts';
-import { newSubject, type SubjectState } from '../../../src/jobs/alerts/state.ts';
-import { listObservations } from '../../../src/jobs/monitor/observations.ts';
+import { CHECK_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
+import { reduceAlerts } from '../../../src/monitoring/alerts/reduce.ts';
+import { newSubject, type SubjectState } from '../../../src/monitoring/alerts/state.ts';
+import { listObservations } from '../../../src/monitoring/monitor/observations.ts';
 import { CHECKS } from '../../../src/modules/backup/checks.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import { alertMessage } from '../../../src/presenters/alert-messages.ts';

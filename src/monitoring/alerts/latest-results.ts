@@ -1,0 +1,63 @@
+import * as z from 'zod';
+import { parseJson } from '../../core/json.ts';
+import { CheckResult } from '../../modules/contract/checks.ts';
+import { HostProblem } from '../../jobs/run/events.ts';
+import { createKeys } from '../../jobs/store/keys.ts';
+import { withRedisErrors } from '../../jobs/store/redis.ts';
+import type { LogStore } from '../../jobs/store/run-log.ts';
+
+/** The monitor's latest results of one module. */
+export const LatestResults = z.object({
+  module: z.string(),
+  /** When it was checked, ISO 8601, UTC. */
+  at: z.string(),
+  results: z.array(CheckResult),
+  /** Unreachable hosts, and why. */
+  unreachable: z.array(HostProblem),
+  /** Why it could not be checked at all, a sentence; empty when it was. */
+  problem: z.string(),
+  /** True: no host has the service installed, running or not. Otherwise one has, or not every host responded. */
+  isAbsent: z.boolean().optional(),
+  /** True: the inventory lacks its hosts, and it was never deployed or adopted. */
+  lacksHosts: z.boolean().optional(),
+  /** True: none of its hosts is enrolled. */
+  isUnenrolled: z.boolean().optional(),
+  /** True for `base` before its first deploy: the hosts lack its settings, which is no fault. */
+  isUnmanaged: z.boolean().optional(),
+});
+export type LatestResults = z.infer<typeof LatestResults>;
+
+/** A module to monitor, and its interval. */
+export interface Monitored {
+  module: string;
+  everyMs: number;
+}
+
+/** Replaces the latest results of one module. */
+export async function saveLatestResults({ redis, prefix }: LogStore, latest: LatestResults): Promise<void> {
+  await withRedisErrors(redis.hset(createKeys(prefix).latestResults, latest.module, JSON.stringify(latest)));
+}
+
+/** The latest results of every module that has ever been checked. */
+export async function readLatestResults({ redis, prefix }: LogStore): Promise<LatestResults[]> {
+  const keys = createKeys(prefix);
+  const kept = await withRedisErrors(redis.hgetall(keys.latestResults));
+  return Object.values(kept).flatMap((text) => {
+    const parsed = LatestResults.safeParse(parseJson(text));
+    return parsed.success ? [parsed.data] : [];
+  });
+}
+
+/** The modules to monitor, according to the worker that started last. */
+export async function readMonitored({ redis, prefix }: LogStore): Promise<Monitored[]> {
+  const all = await withRedisErrors(redis.hgetall(createKeys(prefix).monitored));
+  return Object.entries(all).map(([module, everyMs]) => ({ module, everyMs: Number(everyMs) }));
+}
+
+/** Replaces the list of monitored modules. */
+export async function writeMonitored({ redis, prefix }: LogStore, monitored: readonly Monitored[]): Promise<void> {
+  const { monitored: key } = createKeys(prefix);
+  const transaction = redis.multi().del(key);
+  for (const { module, everyMs } of monitored) transaction.hset(key, module, everyMs);
+  await withRedisErrors(transaction.exec());
+}

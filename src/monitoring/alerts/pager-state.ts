@@ -1,0 +1,40 @@
+import { createKeys } from '../../jobs/store/keys.ts';
+import { withRedisErrors } from '../../jobs/store/redis.ts';
+import type { LogStore } from '../../jobs/store/run-log.ts';
+
+const VARIABLES = ['KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL'];
+
+/** What other processes know about the pager, whose URLs only the bot has. Every method may throw ExternalError. */
+export interface PagerState {
+  /** Records which of the two variables are set. Returns those that no longer are. */
+  register(variables: readonly string[]): Promise<string[]>;
+  /** Records why the last POST to a variable's URL failed; empty: it succeeded. */
+  record(variable: string, failure: string): Promise<void>;
+  /** Why nobody may be woken, in sentences; empty when paging works. */
+  warning(): Promise<string>;
+}
+
+/** Opens the pager's state under a prefix. */
+export function openPagerState({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): PagerState {
+  const { alertPager: key } = createKeys(prefix);
+  return {
+    async register(variables) {
+      const unset = (await withRedisErrors(redis.hkeys(key))).filter((known) => !variables.includes(known));
+      for (const variable of unset) await withRedisErrors(redis.hdel(key, variable));
+      for (const variable of variables) await withRedisErrors(redis.hsetnx(key, variable, ''));
+      return unset;
+    },
+    async record(variable, failure) {
+      await withRedisErrors(redis.hset(key, variable, failure));
+    },
+    async warning() {
+      const failures = await withRedisErrors(redis.hmget(key, ...VARIABLES));
+      if (failures.every((failure) => failure === null)) {
+        return `Paging is off. Start the bot with ${VARIABLES.join(' and ')}.`;
+      }
+      return failures
+        .flatMap((failure, at) => (failure ? `The last request to ${VARIABLES[at]} failed (${failure}).` : []))
+        .join(' ');
+    },
+  };
+}

@@ -1,0 +1,364 @@
+import { isDeepStrictEqual } from 'node:util';
+import { pickExplanation } from '../../modules/contract/checks.ts';
+import type { Person } from '../../jobs/run/events.ts';
+import { counted, isBad, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
+import {
+  alarming,
+  HOSTS_SUBJECT,
+  silenceAt,
+  type Alert,
+  type AlertEvent,
+  type SubjectState,
+  type Watch,
+} from './state.ts';
+
+/** What can happen to a subject; `at` is ISO 8601, UTC. */
+export type AlertInput =
+  | {
+      type: 'observed';
+      at: string;
+      observations: readonly Observation[];
+      /** These are all checks: any other one no longer exists. */
+      isWhole: boolean;
+      rule: AlarmRule;
+      /** It follows the previous check within seconds, so it doesn't add to how long a host has been unreachable. */
+      isRecheck?: boolean;
+      /** Unreachable hosts of the subject. */
+      unreachable: readonly string[];
+      /** Why bad answers do not count; empty when they do. */
+      suppressedBy: string;
+    }
+  | { type: 'acknowledge'; at: string; person: Person }
+  | { type: 'silence'; at: string; person: Person; until: string; reason: string }
+  | { type: 'unsilence'; at: string; person: Person }
+  /** These checks no longer exist; `why` is a sentence. */
+  | { type: 'forget'; at: string; keys: readonly string[]; why: string }
+  /** What was last reported this long ago no longer counts. */
+  | { type: 'expire'; at: string; afterMs: number }
+  /** Time has passed. */
+  | { type: 'tick'; at: string; escalateAfterMs: number };
+
+const JOINS_KEPT = 100;
+/** A time that is further ahead than this was taken before the clock was set back. */
+const AHEAD_MS_MAX = 60_000;
+const RESOLVED_CHECKS_KEPT = 100;
+
+type Observed = Extract<AlertInput, { type: 'observed' }>;
+
+export interface Reduced {
+  state: SubjectState;
+  events: AlertEvent[];
+  /** The alert that has changed: the open one, or the one that was just resolved. */
+  changed: Alert | undefined;
+}
+
+interface Draft {
+  at: string;
+  state: SubjectState;
+  events: AlertEvent[];
+  changed: Alert | undefined;
+  /** The checks are repeated regularly, each time with other evidence. */
+  isRepeated: boolean;
+}
+
+function addEvent(draft: Draft, type: AlertEvent['type'], what: string, text = ''): void {
+  const { at } = draft;
+  const { subject, alert } = draft.state;
+  draft.events.push({ type, at, subject, alert: alert?.id ?? '', what, text });
+}
+
+function setAlert(draft: Draft, alert: Alert): void {
+  draft.state = { ...draft.state, alert };
+  draft.changed = alert;
+}
+
+/** True once the alert was escalated; what joins it then can escalate it again. */
+function isEscalated({ escalatedAt, alarmedAt }: Alert): boolean {
+  return (escalatedAt.at(-1) ?? '') >= alarmedAt;
+}
+
+/** An alert may stay open for months, while pods with ever new names join and leave it. */
+function dropOldChecks(checks: Alert['checks']): Alert['checks'] {
+  const times = Object.values(checks).flatMap(({ resolvedAt }) => resolvedAt ?? []);
+  const limit = times.sort().at(-RESOLVED_CHECKS_KEPT - 1);
+  if (limit === undefined) return checks;
+  return Object.fromEntries(
+    Object.entries(checks).filter(([, { resolvedAt }]) => resolvedAt === undefined || resolvedAt > limit),
+  );
+}
+
+/** A check starts to alarm: it opens an alert, or joins the open one. */
+function joinAlert(draft: Draft, key: string, watch: Watch): void {
+  const { state, at } = draft;
+  const { answer, value, text, severity, since, isFlapping } = watch;
+  const check = {
+    answer,
+    value,
+    text,
+    severity,
+    since,
+    isFlapping,
+    turns: state.alert?.checks[key]?.turns ?? 0,
+    ...pickExplanation(watch),
+  };
+  if (state.alert === undefined) {
+    const opened = state.opened + 1;
+    const isSilenced = silenceAt(state, Date.parse(at)) !== undefined;
+    draft.state = { ...state, opened };
+    setAlert(draft, {
+      id: `${state.subject}-${opened}`,
+      subject: state.subject,
+      openedAt: at,
+      alarmedAt: at,
+      voided: [],
+      escalatedAt: [],
+      wasSilenced: isSilenced,
+      checks: { [key]: check },
+    });
+    addEvent(draft, 'opened', key, text);
+    return;
+  }
+  const { acknowledged, ...open } = state.alert;
+  const voided = acknowledged === undefined ? [] : [{ person: acknowledged.person, at, check: key }];
+  const joins = [...(open.joins ?? []), { at, text, severity }].slice(-JOINS_KEPT);
+  // Otherwise the time to acknowledge it runs on: a problem that spreads must not postpone its escalation.
+  const isNewAlarm = acknowledged !== undefined || isEscalated(state.alert);
+  setAlert(draft, {
+    ...open,
+    ...(at === open.openedAt ? {} : { joins }),
+    alarmedAt: isNewAlarm ? at : open.alarmedAt,
+    ...(acknowledged !== undefined && { unattendedSince: at }),
+    voided: [...open.voided, ...voided],
+    checks: { ...dropOldChecks(open.checks), [key]: check },
+  });
+  addEvent(draft, 'joined', key, text);
+  if (acknowledged !== undefined) addEvent(draft, 'voided', acknowledged.person.name, key);
+}
+
+/** Updates a check that is already in the alert. */
+function updateCheck(draft: Draft, key: string, previous: Watch, watch: Watch): void {
+  const { at } = draft;
+  const { alert } = draft.state;
+  const known = alert?.checks[key];
+  if (alert === undefined || known === undefined) return;
+  const { answer, value, text, severity, since, isFlapping } = watch;
+  const turned = isBad(previous) !== isBad(watch) ? 1 : 0;
+  const left = watch.isAlarming ? {} : { resolvedAt: at };
+  const evidence = { answer, value, text, severity, ...pickExplanation(watch) };
+  const check = {
+    // A check that passes keeps what was wrong: the resolved alert still names it.
+    ...(isBad(watch) ? evidence : { ...known, isRecovering: true as const }),
+    since,
+    isFlapping,
+    turns: known.turns + turned,
+    ...left,
+  };
+  // A resolved alert is kept for longer than the log of an app may be.
+  if (!watch.isAlarming) delete check.log;
+  // Repeated checks bring new evidence each time; only a new explanation is worth an edit.
+  const isReworded = draft.isRepeated
+    ? !isDeepStrictEqual(pickExplanation(previous), pickExplanation(watch))
+    : previous.text !== text;
+  const isNews =
+    turned > 0 || previous.answer !== answer || previous.isFlapping !== isFlapping || !watch.isAlarming || isReworded;
+  const next = { ...alert, checks: { ...alert.checks, [key]: check } };
+  if (isNews) setAlert(draft, next);
+  else draft.state = { ...draft.state, alert: next };
+  if (previous.isFlapping !== isFlapping) addEvent(draft, isFlapping ? 'flapping' : 'steady', key, text);
+  if (!watch.isAlarming) addEvent(draft, 'left', key, text);
+}
+
+function setWatch(draft: Draft, key: string, watch: Watch): void {
+  const previous = draft.state.watches[key];
+  draft.state = { ...draft.state, watches: { ...draft.state.watches, [key]: watch } };
+  if (previous !== undefined && previous.answer !== watch.answer)
+    addEvent(draft, 'turned', key, `${previous.answer} ${watch.answer}`);
+  if (watch.isAlarming && previous?.isAlarming !== true) joinAlert(draft, key, watch);
+  else if (previous?.isAlarming === true) updateCheck(draft, key, previous, watch);
+}
+
+/** Resolves the alert when nothing alarms any more; the next alarm opens another one. */
+function resolve(draft: Draft): void {
+  const { alert, ...state } = draft.state;
+  if (alert === undefined || Object.values(state.watches).some(({ isAlarming }) => isAlarming)) return;
+  addEvent(draft, 'resolved', '');
+  draft.changed = { ...alert, resolvedAt: draft.at };
+  draft.state = state;
+}
+
+/**
+ * The host that explains a bad answer: it became unreachable when the answer turned bad, or shortly before. What turns
+ * bad or worse while the host is known to be down is a separate problem, and so is an outage that lasts.
+ */
+function explainingHost(
+  state: SubjectState,
+  previous: Watch | undefined,
+  { answer, isOutage }: Observation,
+  rule: AlarmRule,
+): string {
+  if (previous?.isAlarming === true) return '';
+  const isWorse = answer === 'fail' && (previous?.answer === 'unknown' || isOutage === true);
+  if (previous !== undefined && previous.heldBy in state.unreachable && !isWorse) return previous.heldBy;
+  return Object.entries(state.unreachable).find(([, answers]) => answers <= rule.bad)?.[0] ?? '';
+}
+
+/**
+ * Updates `downSince`. A new outage ends a module's acknowledgement: whoever saw it degraded has not seen it down, even if
+ * the same check says so.
+ */
+function trackOutage(draft: Draft): void {
+  const { subject, alert, watches, suppressedBy } = draft.state;
+  if (alert === undefined || suppressedBy !== '') return;
+  const { downSince, ...rest } = alert;
+  const isDown = alarming(alert).some(([, { isOutage }]) => isOutage);
+  draft.state = { ...draft.state, alert: isDown ? { ...rest, downSince: downSince ?? draft.at } : rest };
+  if (downSince !== undefined || alert.acknowledged === undefined || subject === HOSTS_SUBJECT) return;
+  const outage = Object.entries(watches).find(([, { isAlarming, isOutage }]) => isAlarming && isOutage);
+  if (outage !== undefined) joinAlert(draft, ...outage);
+}
+
+function observe(draft: Draft, input: Observed): void {
+  const { at, observations, rule, suppressedBy } = input;
+  const { state } = draft;
+  const rounds = input.isRecheck === true ? 0 : 1;
+  const unreachable = Object.fromEntries(
+    input.unreachable.map((host) => [host, (state.unreachable[host] ?? 0) + rounds]),
+  );
+  draft.state = { ...state, unreachable, suppressedBy };
+  if (state.suppressedBy === '' && suppressedBy !== '') addEvent(draft, 'suppressed', suppressedBy);
+  if (state.suppressedBy !== '' && suppressedBy === '') addEvent(draft, 'unsuppressed', state.suppressedBy);
+  if (state.suppressedBy !== suppressedBy && draft.state.alert !== undefined) draft.changed = draft.state.alert;
+  for (const observation of observations) {
+    const previous = draft.state.watches[observation.key];
+    const bad = isBad(observation);
+    const heldBy = bad ? explainingHost(draft.state, previous, observation, rule) : '';
+    const isOnlyNoted = heldBy !== '' || (bad && suppressedBy !== '');
+    const watch = isOnlyNoted ? noted(previous, observation, at, heldBy) : counted(previous, observation, at, rule);
+    setWatch(draft, observation.key, watch);
+  }
+  const asked = new Set(observations.map(({ key }) => key));
+  if (input.isWhole) forget(draft, (key) => !asked.has(key), '');
+  trackOutage(draft);
+  resolve(draft);
+}
+
+/** Removes checks that no longer exist, also from the alert. */
+function forget(draft: Draft, isGone: (key: string) => boolean, why: string): void {
+  for (const [key, watch] of Object.entries(draft.state.watches)) {
+    if (!isGone(key)) continue;
+    const text = why === '' ? watch.text : why;
+    if (watch.isAlarming) setWatch(draft, key, { ...watch, text, isAlarming: false, isFlapping: false });
+  }
+  dropWatches(draft, isGone);
+}
+
+function dropWatches(draft: Draft, isGone: (key: string) => boolean): void {
+  const all = Object.entries(draft.state.watches);
+  const left = all.filter(([key]) => !isGone(key));
+  if (left.length < all.length) draft.state = { ...draft.state, watches: Object.fromEntries(left) };
+}
+
+/** Removes checks. Without any left, nothing updates the unreachable hosts and the suppression: both are cleared. */
+function forgetChecks(draft: Draft, { keys, why }: Extract<AlertInput, { type: 'forget' }>): void {
+  forget(draft, (key) => keys.includes(key), why);
+  resolve(draft);
+  const { suppressedBy, watches } = draft.state;
+  if (Object.keys(watches).length > 0) return;
+  if (suppressedBy !== '') addEvent(draft, 'unsuppressed', suppressedBy);
+  draft.state = { ...draft.state, unreachable: {}, suppressedBy: '' };
+}
+
+function expire(draft: Draft, afterMs: number): void {
+  const { alert, watches } = draft.state;
+  const isOld = (key: string) => Date.parse(draft.at) - Date.parse(watches[key]?.countedAt ?? '') >= afterMs;
+  const expired = alert === undefined ? [] : alarming(alert).filter(([key]) => isOld(key));
+  dropWatches(draft, isOld);
+  if (alert === undefined || expired.length === 0) return;
+  const checks = { ...alert.checks };
+  for (const [key, check] of expired) {
+    checks[key] = { ...check, resolvedAt: draft.at, hasExpired: true };
+    addEvent(draft, 'left', key, check.text);
+  }
+  setAlert(draft, { ...alert, checks });
+  resolve(draft);
+}
+
+function endSilence(draft: Draft, who: string): void {
+  const { silence, ...state } = draft.state;
+  if (silence === undefined) return;
+  draft.state = state;
+  addEvent(draft, 'unsilenced', who);
+  if (state.alert !== undefined) setAlert(draft, { ...state.alert, alarmedAt: draft.at, unattendedSince: draft.at });
+}
+
+/** After the clock was set back, what lies in the future counts from now. */
+function followClock(draft: Draft): void {
+  const { at } = draft;
+  const { alert, silence } = draft.state;
+  const aheadMs = (time: string) => Date.parse(time) - Date.parse(at);
+  const correct = (time: string) => (aheadMs(time) > AHEAD_MS_MAX ? at : time);
+  if (silence !== undefined && aheadMs(silence.at) > AHEAD_MS_MAX) {
+    const until = new Date(Date.parse(silence.until) - aheadMs(silence.at)).toISOString();
+    draft.state = { ...draft.state, silence: { ...silence, at, until } };
+  }
+  if (alert === undefined) return;
+  const corrected = { ...alert, escalatedAt: alert.escalatedAt.map(correct) };
+  for (const field of ['openedAt', 'alarmedAt', 'downSince', 'unattendedSince'] as const) {
+    if (alert[field] !== undefined) corrected[field] = correct(alert[field]);
+  }
+  if (!isDeepStrictEqual(corrected, alert)) setAlert(draft, corrected);
+}
+
+function tick(draft: Draft, escalateAfterMs: number): void {
+  followClock(draft);
+  const { at } = draft;
+  const { silence } = draft.state;
+  const nowMs = Date.parse(at);
+  if (silence !== undefined && Date.parse(silence.until) <= nowMs) endSilence(draft, 'time limit');
+  const { alert } = draft.state;
+  if (alert === undefined || alert.acknowledged !== undefined || draft.state.silence !== undefined) return;
+  if (isEscalated(alert) || nowMs - Date.parse(alert.alarmedAt) < escalateAfterMs) return;
+  setAlert(draft, { ...alert, escalatedAt: [...alert.escalatedAt, at] });
+  addEvent(draft, 'escalated', '');
+}
+
+function decide(draft: Draft, input: Exclude<AlertInput, Observed>): void {
+  const { state } = draft;
+  switch (input.type) {
+    case 'acknowledge':
+      if (state.alert === undefined || state.alert.acknowledged !== undefined) return;
+      setAlert(draft, { ...state.alert, acknowledged: { person: input.person, at: input.at } });
+      addEvent(draft, 'acknowledged', input.person.name);
+      return;
+    case 'silence': {
+      const { at, person, until, reason } = input;
+      draft.state = { ...state, silence: { at, person, until, reason } };
+      if (state.alert !== undefined) setAlert(draft, { ...state.alert, wasSilenced: true });
+      addEvent(draft, 'silenced', person.name, `until ${until} ${reason}`.trim());
+      return;
+    }
+    case 'unsilence':
+      endSilence(draft, input.person.name);
+      return;
+    case 'forget':
+      forgetChecks(draft, input);
+      return;
+    case 'expire':
+      expire(draft, input.afterMs);
+      return;
+    case 'tick':
+      tick(draft, input.escalateAfterMs);
+  }
+}
+
+/** The state of a subject after an input. Pure: the same inputs always make the same alerts. */
+export function reduceAlerts(state: SubjectState, input: AlertInput): Reduced {
+  const isRepeated = input.type === 'observed' && input.rule.isRepeated;
+  const draft: Draft = { at: input.at, state, events: [], changed: undefined, isRepeated };
+  if (input.type === 'observed') observe(draft, input);
+  else decide(draft, input);
+  const { events, changed } = draft;
+  const { alert } = draft.state;
+  // The alert may have been updated again since it was set as changed.
+  return { state: draft.state, events, changed: changed?.id === alert?.id ? changed && alert : changed };
+}

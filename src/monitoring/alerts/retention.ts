@@ -1,0 +1,49 @@
+import { DAY_MS } from '../../core/clock.ts';
+import { isFromAlertmanager, type SubjectState } from './state.ts';
+import type { AlertStore } from './store.ts';
+import { KEPT_DAYS } from '../../jobs/run/expiry.ts';
+import type { LogStore } from '../../jobs/store/append.ts';
+import { createKeys } from '../../jobs/store/keys.ts';
+import { withRedisErrors } from '../../jobs/store/redis.ts';
+
+/**
+ * Deletes an unchanged subject, but not while its newest alert is stored: its numbers start again at 1.
+ * KEYS: subjects, versions, its newest alert. ARGV: subject, expected version.
+ */
+const DELETE = `
+if redis.call('HGET', KEYS[2], ARGV[1]) ~= ARGV[2] or redis.call('EXISTS', KEYS[3]) == 1 then return end
+redis.call('HDEL', KEYS[1], ARGV[1])
+redis.call('HDEL', KEYS[2], ARGV[1])`;
+
+/** The checks that don't alarm and that nobody has reported for a long time, such as those of a former worker's machine. */
+function listStale({ watches }: SubjectState, nowMs: number): string[] {
+  return Object.entries(watches)
+    .filter(([, { answer, isAlarming }]) => answer === 'pass' && !isAlarming)
+    .filter(([, { countedAt }]) => nowMs - Date.parse(countedAt) > KEPT_DAYS * DAY_MS)
+    .map(([key]) => key);
+}
+
+function isEmpty({ alert, silence, watches }: SubjectState): boolean {
+  return alert === undefined && silence === undefined && Object.keys(watches).length === 0;
+}
+
+/** Forgets what was resolved long ago. Our own subjects stay: they are few, and their alerts' numbers go on. */
+export async function pruneAlerts({ redis, prefix, clock }: LogStore, alerts: AlertStore): Promise<void> {
+  const keys = createKeys(prefix);
+  // Read before the states, which are then at least as new.
+  const versions = await withRedisErrors(redis.hgetall(keys.alertVersions));
+  for (const state of await alerts.subjects()) {
+    const { subject, opened } = state;
+    const stale = listStale(state, clock.nowMs());
+    if (stale.length > 0) {
+      await alerts.apply(subject, { type: 'forget', at: new Date(clock.nowMs()).toISOString(), keys: stale, why: '' });
+    } else if (isFromAlertmanager(subject) && isEmpty(state)) {
+      const touched = [keys.alertSubjects, keys.alertVersions, keys.alert(`${subject}-${opened}`)];
+      await withRedisErrors(redis.eval(DELETE, 3, ...touched, subject, versions[subject] ?? ''));
+    }
+  }
+  for (const id of await withRedisErrors(redis.hkeys(keys.alertOutbox))) {
+    const isExpired = (await withRedisErrors(redis.exists(keys.alert(id)))) === 0;
+    if (isExpired) await withRedisErrors(redis.hdel(keys.alertOutbox, id));
+  }
+}

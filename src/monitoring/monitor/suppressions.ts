@@ -1,0 +1,115 @@
+import { CommandError } from '../../core/errors.ts';
+import { OWN_NAMESPACE } from '../../modules/contract/apps.ts';
+import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
+import { type Plan, type Step, isRolling, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
+import type { SubjectState } from '../alerts/state.ts';
+import { describeHolder, type Holder } from '../../jobs/locks/locks.ts';
+import { isRequirement } from '../../jobs/run/next-action.ts';
+import { listTurns } from '../../jobs/run/turns.ts';
+import type { WorkerContext } from '../../jobs/steps/worker-context.ts';
+import { openLog } from '../../jobs/store/run-log.ts';
+
+/** Where people or runs are at work, so that failures are expected. */
+export interface Suppressions {
+  /** Module -> who works on it, a sentence. */
+  modules: ReadonlyMap<string, string>;
+  /** All hosts of these modules; for a run that changes a host's power or restarts a service, only that host. */
+  hosts: ReadonlySet<string>;
+  /** Those of them that an approved run turns off. */
+  turnedOff: ReadonlySet<string>;
+}
+
+/** What one lock suppresses. */
+interface Suppression {
+  modules: Module[];
+  hosts: string[];
+  turnedOff: string[];
+  why: string;
+}
+
+/** The modules that a person's lock suppresses: the one of that name, or else all that take the lock. */
+function findSuppressedModules(lock: string, modules: readonly Module[]): Module[] {
+  const named = modules.filter(({ name }) => name === lock);
+  return named.length > 0 ? named : modules.filter(({ locks }) => locks.includes(lock));
+}
+
+/**
+ * The plan that a run is carrying out, or one for each host that has its turn. None for a paused run, though it keeps its locks, and for one that has
+ * ended or lost its log: the sweep will release its locks.
+ */
+async function readRunningPlans(context: WorkerContext, run: string): Promise<Plan[]> {
+  try {
+    const state = await openLog(context.store, run).refresh();
+    if (state.status === 'paused' || state.status === 'ended') return [];
+    if (!isRolling(state.plan)) return [state.plan];
+    return listTurns(state).flatMap(({ status, run: own }) => (status === 'running' ? [own.plan] : []));
+  } catch (error) {
+    if (error instanceof CommandError) return [];
+    throw error;
+  }
+}
+
+/** Other modules that the steps check before and after their work. Preflight checks are no work on a module. */
+function checkedBy(steps: readonly Step[]): string[] {
+  return steps.flatMap((step) => (step.kind === 'checks' && !isRequirement(step) ? (step.of ?? []) : []));
+}
+
+function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Omit<Suppression, 'why'> {
+  // A run over several modules suppresses only the one that holds this lock now.
+  const held = listStages(plan).filter(({ locks }) => locks.includes(lock));
+  const steps = held.flatMap((stage) => stepsOfStage(plan, stage));
+  const names = new Set([...held.map(({ module }) => module), ...checkedBy(steps)]);
+  const modules = context.modules.filter(({ name }) => names.has(name));
+  // Only the checks of platform.yaml's apps fail during a good rollout.
+  if (plan.app !== undefined)
+    return { modules: plan.app.namespace === OWN_NAMESPACE ? modules : [], hosts: [], turnedOff: [] };
+  const hosts =
+    plan.host === undefined ? modules.flatMap((module) => hostsOfModule(module, context.inventory)) : [plan.host.name];
+  return { modules, hosts, turnedOff: plan.host?.goesDown === true ? hosts : [] };
+}
+
+function listSuppressions(context: WorkerContext, holder: Holder, plans: readonly Plan[]): Suppression[] {
+  const { lock, run, owner, reason } = holder;
+  if (run === '') {
+    const modules = findSuppressedModules(lock, context.modules);
+    const hosts = modules.flatMap((module) => hostsOfModule(module, context.inventory));
+    return [{ modules, hosts, turnedOff: [], why: `${owner} has locked ${lock} (${reason})` }];
+  }
+  return plans.map((plan) => ({
+    ...suppressionOfPlan(context, plan, lock),
+    why: `${describeHolder(holder)} is running`,
+  }));
+}
+
+/** Suppressions by maintenance locks and running changes: each covers its module, not others with the same lock. */
+export async function readSuppressions(context: WorkerContext): Promise<Suppressions> {
+  const holders = await context.locks.list();
+  const found: Suppression[] = [];
+  for (const run of new Set(holders.map((holder) => holder.run))) {
+    const plans = run === '' ? [] : await readRunningPlans(context, run);
+    found.push(...holders.flatMap((holder) => (holder.run === run ? listSuppressions(context, holder, plans) : [])));
+  }
+  return {
+    modules: new Map(found.flatMap(({ modules, why }) => modules.map(({ name }) => [name, why] as const))),
+    hosts: new Set(found.flatMap(({ hosts }) => hosts)),
+    turnedOff: new Set(found.flatMap(({ turnedOff }) => turnedOff)),
+  };
+}
+
+interface HostStates {
+  unreachable: readonly string[];
+  suppressions: Suppressions;
+  /** State of the alerts about hosts. */
+  hosts: SubjectState;
+}
+
+/**
+ * The unreachable hosts that excuse a module's failed checks. A suppressed host without an alert only excuses modules
+ * that are suppressed themselves: otherwise nobody would be alerted at all. A host that an approved run turns off
+ * excuses every module.
+ */
+export function listExcusedHosts(module: string, { unreachable, suppressions, hosts }: HostStates): string[] {
+  if (suppressions.modules.has(module)) return [...unreachable];
+  const isExcuse = (host: string) => !suppressions.hosts.has(host) || suppressions.turnedOff.has(host);
+  return unreachable.filter((host) => isExcuse(host) || hosts.watches[host]?.isAlarming === true);
+}
