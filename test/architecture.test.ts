@@ -119,6 +119,14 @@ describe('the rules themselves', () => {
     ['src reaching into the sandbox', 'src/cli/main.ts', "import { x } from '../sandbox/demo.ts';"],
     ['the environment read outside config/', 'src/jobs/engine.ts', 'const home = process.env.HOME;'],
     ['shell beside TypeScript', 'src/modules/redis/deploy.sh', ''],
+    ['a presenter that tests a verb', 'src/presenters/run/plan.ts', "if (state.plan.verb === 'adopt') return [];"],
+    ['a terminal that takes a verb from a plan', 'src/terminal/follow.ts', 'const { module, verb } = state.plan;'],
+    [
+      'a presenter that unpacks a verb',
+      'src/presenters/digest.ts',
+      'const show = ({ plan: { verb } }: RunState) => 1;',
+    ],
+    ["a bot that tests a plan's title", 'src/bot/app.ts', "const isBackup = plan.title.startsWith('backup');"],
     ['a private word', 'src/jobs/engine.ts', 'export interface DeployMaterial {}'],
   ])('see %s', (_what, path, text) => {
     expect(findViolations([{ path, text }])).toHaveLength(1);

@@ -2,6 +2,7 @@ import type { MonitoredEngine } from '../monitoring/index.ts';
 import type { Inventory } from '../inventory/index.ts';
 import { listCheckedHosts, type Module } from '../modules/contract/module.ts';
 import { buildDigest, type Digest } from '../presenters/digest.ts';
+import { viewRun } from './verbs/index.ts';
 
 /** Reading a run means reading its log. */
 const RUNS_READ_MAX = 100;
@@ -29,8 +30,8 @@ export async function gatherDigest(
     monitored,
     subjects,
     newest,
-    open,
-    unreviewed,
+    open: open.map(viewRun),
+    unreviewed: unreviewed.map(viewRun),
     proofs,
     pagerWarning: await alerts.pager.warning(),
     modules: modules.map((module) => ({ ...module, hosts: listCheckedHosts(module, inventory) })),

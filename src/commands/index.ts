@@ -19,7 +19,7 @@ import { resolveAndRun } from './resolver/index.ts';
 import { mayUse, mayUseOrRead } from './verbs/help.ts';
 import { buildGrammar } from './verbs/index.ts';
 import { mayReadOutput } from './verbs/runs.ts';
-import type { CommandContext, Verb } from './verbs/verb.ts';
+import type { CommandContext, Verb } from './define/verb.ts';
 
 /** Executes one command. Throws CommandError, RefusedError, ConfigError or ExternalError. */
 export type Execute = (command: string | Call, caller: Caller) => Promise<Reply>;
@@ -116,7 +116,7 @@ export function listGrantedVerbs({ inventory, modules, ...deps }: ExecuteDeps, i
 
 export type { Caller, ExecuteDeps, Identity } from './policy/request-context.ts';
 export type { Reply, UsageLine } from '../presenters/reply.ts';
-export { buildGrammar, POLICY_VERBS } from './verbs/index.ts';
+export { buildGrammar, POLICY_VERBS, viewRun } from './verbs/index.ts';
 export { windowFreeze } from './policy/change-freeze.ts';
 export { watchPolicy } from './policy/watch.ts';
 export { joinWords } from './grammar/tokenizer.ts';

@@ -88,3 +88,8 @@ export function formatAge(seconds: number): string {
 export function withoutFullStop(sentence: string): string {
   return sentence.replace(/\.$/, '');
 }
+
+/** Returns the text with its first letter in upper case. */
+export function capitalise(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

@@ -1,16 +1,17 @@
 import * as z from 'zod';
 import { assistantAccess } from '../commands/policy/assistants.ts';
-import { VERBS } from '../commands/verbs/index.ts';
+import { VERBS, viewRun } from '../commands/verbs/index.ts';
 import { explainError } from '../core/errors.ts';
 import { formatBytes } from '../core/text.ts';
 import type { RunState } from '../jobs/index.ts';
+import { hostsOfStep, isChange } from '../modules/contract/plan.ts';
 import { messageFor, paragraph, type Message } from '../presenters/message/message.ts';
 import { replyMessage } from '../presenters/reply-messages.ts';
 import type { Reply } from '../presenters/reply.ts';
 import { pausedMessage, runMessage } from '../presenters/run/messages.ts';
 import { planMessage } from '../presenters/run/plan.ts';
 import { EXIT, exitCodeOfReply, exitCodeOfRun } from '../terminal/exit-code.ts';
-import { endMessage, isQuestion } from '../terminal/follow.ts';
+import { endMessage } from '../terminal/follow.ts';
 import { renderMessage } from '../terminal/render-message.ts';
 
 /** What every tool returns. */
@@ -70,8 +71,8 @@ export function outcomeOfRun(state: RunState): Result['outcome'] {
 }
 
 function describeRun(reply: Extract<Reply, { kind: 'started' | 'run' }>): Message[] {
-  const { state } = reply;
-  const opening = replyMessage(reply);
+  const state = viewRun(reply.state);
+  const opening = replyMessage(reply, viewRun);
   switch (outcomeOfRun(state)) {
     case 'running':
       return [
@@ -85,7 +86,7 @@ function describeRun(reply: Extract<Reply, { kind: 'started' | 'run' }>): Messag
       return [opening, ...plan, { title: ['A person has to decide. Then call `runs` with its ID for the result.'] }];
     }
     default:
-      if (reply.kind === 'run' && !isQuestion(state)) return [opening];
+      if (reply.kind === 'run' && !state.isQuestion) return [opening];
       return [endMessage(state, { withChecks: false, withDiff: true })];
   }
 }
@@ -93,14 +94,14 @@ function describeRun(reply: Extract<Reply, { kind: 'started' | 'run' }>): Messag
 /** A reply as the terminal prints it, in at most 16 kB. */
 export function resultOfReply(reply: Reply): Result {
   if (reply.kind === 'started' || reply.kind === 'run') {
-    const { runId, plan, steps } = reply.state;
-    const host = plan.verb === 'logs' ? steps[0]?.hosts[0]?.host : undefined;
-    const text = render(describeRun(reply), plan.app?.name ?? host);
+    const { runId, plan } = reply.state;
+    const [only, ...others] = plan.steps.some(isChange) ? [] : plan.steps.flatMap(hostsOfStep);
+    const text = render(describeRun(reply), plan.app?.name ?? (others.length === 0 ? only : undefined));
     return { outcome: outcomeOfRun(reply.state), run: runId, text };
   }
   const hasAlerts = reply.kind === 'alerts' && reply.subjects.some(({ alert }) => alert !== undefined);
   const outcome = exitCodeOfReply(reply) === EXIT.ok && !hasAlerts ? 'ok' : 'unhealthy';
-  const message = replyMessage(reply);
+  const message = replyMessage(reply, viewRun);
   if (reply.kind === 'audit-export') {
     const events = { kind: 'output', text: reply.lines.join('\n'), keep: 'start' } as const;
     return { outcome, text: render([{ ...message, parts: [events] }], 'the audit log') };

@@ -6,7 +6,7 @@ import { shown } from '../commands/grammar/parameters.ts';
 import type { Flag, Parameter } from '../commands/grammar/spec.ts';
 import { suggestion } from '../commands/grammar/suggest.ts';
 import { assistantAccess, REASON_LENGTH_MAX } from '../commands/policy/assistants.ts';
-import type { Verb } from '../commands/verbs/verb.ts';
+import type { Verb } from '../commands/define/verb.ts';
 import { CommandError } from '../core/errors.ts';
 import { Result } from './results.ts';
 

@@ -97,25 +97,30 @@ function statusMessage(app: AppDetails, { answer, text }: CheckResult, facts: Re
   };
 }
 
-function logsMessage(app: string, facts: Record<string, string>): Message {
+/** The answer to `logs <app>`. */
+export function appLogsMessage({ plan, steps }: RunState): Message {
+  const facts = readFacts(steps[0]);
   const parts = excerptParts(facts);
   const more = Number(facts['more-pods']);
   return {
-    title: [bold(`Logs of ${app}`)],
+    title: [bold(`Logs of ${plan.subject}`)],
     lines: parts.length === 0 ? [['None of its pods has started.']] : [],
     parts: [...parts, ...paragraph(more > 0 ? [`Not shown: ${count(more, 'more pod')}`] : [])],
   };
 }
 
-/** The answer to `status <app>` or `logs <app>`. */
-export function appMessage({ plan, steps, ending }: RunState): Message {
-  const facts = readFacts(steps[0]);
-  if (ending?.ending === 'ok' && plan.verb === 'logs') return logsMessage(plan.subject, facts);
-  const [app, [check]] = [json(AppDetails).safeParse(facts.app).data, measured(steps)];
-  if (app !== undefined && check !== undefined) return statusMessage(app, check, facts);
+/** The answer to a read that has failed: "Can't check shop/api", with the reason. `action` is "check" there. */
+export function failedReadMessage({ plan, ending }: RunState, action: string): Message {
   return {
     mark: 'failed',
-    title: [bold(`Can't ${plan.verb === 'logs' ? 'read the logs of' : 'check'} ${plan.subject}`)],
+    title: [bold(`Can't ${action} ${plan.subject}`)],
     lines: [quoted(`${ending?.reason ?? ''} ${ending?.fix ?? ''}`)],
   };
+}
+
+/** The answer to `status <app>`, however the run has ended. */
+export function appMessage(state: RunState): Message {
+  const facts = readFacts(state.steps[0]);
+  const [app, [check]] = [json(AppDetails).safeParse(facts.app).data, measured(state.steps)];
+  return app && check ? statusMessage(app, check, facts) : failedReadMessage(state, 'check');
 }

@@ -11,7 +11,7 @@ import { findOverview, summarizeBackups } from './backups-message.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
 import { summarizePlatform, type Platform, type PlatformFacts, needsAttention } from './platform.ts';
 import { bold, link, mark, say, time, type Text } from './message/rich-text.ts';
-import { chooseWords } from './run/words.ts';
+import type { RunView } from './run/view.ts';
 
 export interface DigestFacts extends Omit<PlatformFacts, 'modules'> {
   modules: readonly (Pick<Module, 'name' | 'title' | 'checks'> & { hosts: readonly string[] })[];
@@ -20,9 +20,9 @@ export interface DigestFacts extends Omit<PlatformFacts, 'modules'> {
   /** The newest runs, newest first. */
   newest: readonly RunState[];
   /** Runs that have not ended. */
-  open: readonly RunState[];
+  open: readonly RunView[];
   /** Runs without approval that nobody has reviewed. */
-  unreviewed: readonly RunState[];
+  unreviewed: readonly RunView[];
   /** The `failover-<module>` checks of modules with a primary. */
   proofs: readonly CheckResult[];
   /** Why nobody may be woken; empty when paging works. */
@@ -32,9 +32,9 @@ export interface DigestFacts extends Omit<PlatformFacts, 'modules'> {
 /** The daily summary: what needs people, what is due soon, and what has changed. */
 export interface Digest {
   platform: Platform;
-  approvals: RunState[];
-  paused: RunState[];
-  unreviewed: RunState[];
+  approvals: RunView[];
+  paused: RunView[];
+  unreviewed: RunView[];
   /** Open alerts that nobody has acknowledged or silenced. */
   alerts: SubjectState[];
   /** "MariaDB: no failover in 90 days". */
@@ -113,15 +113,14 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
   const { platform, approvals, paused, unreviewed, alerts, due, changes, backups, pagerWarning } = digest;
   const needed: Text[] = [
     ...approvals.map((run): Text => {
-      const what = link(formatLink(run.runId), `Approve ${chooseWords(run).noun}`);
+      const what = link(formatLink(run.runId), `Approve ${run.words.noun}`);
       return say`${mark('needs-answer')} ${what}, expires ${time(run.approval?.expiresAt ?? '')}`;
     }),
     ...paused.map(
-      (run) => say`${mark('degraded')} ${link(formatLink(run.runId), `Resume or abandon ${chooseWords(run).noun}`)}`,
+      (run) => say`${mark('degraded')} ${link(formatLink(run.runId), `Resume or abandon ${run.words.noun}`)}`,
     ),
     ...unreviewed.map(
-      (run) =>
-        say`${mark('seen')} ${link(formatLink(run.runId), `Review ${chooseWords(run).noun}`)}, run without approval`,
+      (run) => say`${mark('seen')} ${link(formatLink(run.runId), `Review ${run.words.noun}`)}, run without approval`,
     ),
     ...alerts.flatMap(({ alert }) =>
       alert === undefined

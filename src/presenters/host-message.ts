@@ -11,6 +11,7 @@ import { bold, mark, quoted, say, type Text } from './message/rich-text.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
 import { findChecked, findDiskResult, listOwnResults, listServed, type Served } from './run/host-checks.ts';
 import { worstOfRun } from './run/results.ts';
+import type { RunView } from './run/view.ts';
 import { listRunning, serviceActions, serviceAdvice } from './services-message.ts';
 import { assessStatus, consequence, isUnreachable, stateTitle } from './status-message.ts';
 
@@ -101,7 +102,7 @@ function findUnreachable({ plan, steps }: RunState): HostState | undefined {
   return tries.find(isUnreachable);
 }
 
-function describeVerdict(state: RunState): Pick<Message, 'mark' | 'title'> {
+function describeVerdict(state: RunView): Pick<Message, 'mark' | 'title'> {
   const { subject: host } = state.plan;
   const worst = worstOfRun(state);
   if (isPassing(worst)) return { mark: 'healthy', title: [bold(`${host} is healthy`)] };
@@ -124,7 +125,7 @@ function offerNext(host: string, services: readonly HostService[], { disk, secur
 }
 
 /** The answer to `status redis-01`. */
-export function hostMessage(state: RunState): Message {
+export function hostMessage(state: RunView): Message {
   const unreachable = findUnreachable(state);
   if (unreachable !== undefined) return unreachableMessage(state, unreachable);
 

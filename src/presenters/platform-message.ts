@@ -1,9 +1,8 @@
-import { count } from '../core/text.ts';
+import { capitalise, count } from '../core/text.ts';
 import { ENROLL_ALL } from './message/actions.ts';
 import type { Message, Part } from './message/message.ts';
 import { groupModules, needsAttention, type ModuleStatus, type Platform } from './platform.ts';
 import { bold, join, mark, say, time, type Text } from './message/rich-text.ts';
-import { capitalise } from './run/words.ts';
 import { withCause } from './status-message.ts';
 
 const titles = (modules: readonly ModuleStatus[]): string => modules.map(({ title }) => title).join(', ');

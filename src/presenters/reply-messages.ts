@@ -13,6 +13,7 @@ import { groupBy } from './run/changes.ts';
 import { runDetails } from './run/details.ts';
 import { describeCancel } from './run/messages.ts';
 import { readableOutput } from './run/output.ts';
+import type { RunView } from './run/view.ts';
 
 type Of<Kind extends Reply['kind']> = Extract<Reply, { kind: Kind }>;
 
@@ -186,8 +187,8 @@ function logsMessage({ state, step, host, text }: Of<'logs'>): Message {
   };
 }
 
-/** The answer to a command. */
-export function replyMessage(reply: Reply): Message {
+/** The answer to a command. `viewRun` adds its command's presenter to a run that the reply shows. */
+export function replyMessage(reply: Reply, viewRun: (state: RunState) => RunView): Message {
   switch (reply.kind) {
     case 'help':
       return helpMessage(reply);
@@ -198,7 +199,7 @@ export function replyMessage(reply: Reply): Message {
     case 'runs':
       return runsMessage(reply);
     case 'run':
-      return runDetails(reply.state, reply.events);
+      return runDetails(viewRun(reply.state), reply.events);
     case 'locks':
       return locksMessage(reply);
     case 'locked':

@@ -18,7 +18,7 @@ export interface UsageLine {
 }
 
 /** What would happen to a command, and why. */
-export interface Explanation {
+export interface AccessDecision {
   /** `approval`: it would start, and change nothing until others have approved its plan. */
   decision: 'allowed' | 'approval' | 'refused';
   sentence: string;
@@ -64,7 +64,7 @@ export type Reply =
       isOutputHidden?: true;
     }
   /** Why a person may do something now, or why not. */
-  | { kind: 'permission'; person: Person; command: string; explanation: Explanation }
+  | { kind: 'permission'; person: Person; command: string; explanation: AccessDecision }
   | {
       kind: 'decided';
       state: RunState;

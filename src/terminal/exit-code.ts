@@ -1,4 +1,4 @@
-import type { Reply } from '../commands/index.ts';
+import { viewRun, type Reply } from '../commands/index.ts';
 import { CommandError, ConfigError, RedisAccessError, RefusedError } from '../core/errors.ts';
 import type { RunState } from '../jobs/index.ts';
 import { hasMissedModule } from '../jobs/run/left-out.ts';
@@ -43,7 +43,9 @@ export function exitCodeOfRun(state: RunState): number {
   if (state.status === 'waiting-approval') return isRejected(state) ? EXIT.refused : EXIT.waiting;
   switch (state.ending?.ending) {
     case 'ok':
-      return isPassing(worstOfRun(state)) && !hasLostWrites(state) && isComplete(state) ? EXIT.ok : EXIT.failed;
+      return isPassing(worstOfRun(viewRun(state))) && !hasLostWrites(state) && isComplete(state)
+        ? EXIT.ok
+        : EXIT.failed;
     case 'rejected':
     case 'expired':
     case 'refused':
@@ -58,8 +60,8 @@ export function exitCodeOfRun(state: RunState): number {
 
 /** The exit code of a reply without a run: a tampered log or a module that needs attention is a failure. */
 export function exitCodeOfReply(reply: Reply): number {
-  const isBad =
+  const isFailure =
     (reply.kind === 'audit-verified' && reply.verified.faults.length > 0) ||
     (reply.kind === 'platform' && reply.platform.modules.some(needsAttention));
-  return isBad ? EXIT.failed : EXIT.ok;
+  return isFailure ? EXIT.failed : EXIT.ok;
 }

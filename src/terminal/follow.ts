@@ -11,6 +11,7 @@ import { join, say } from '../presenters/message/rich-text.ts';
 import { approvalMessage, isDiffLong, planMessage, describeRisk, type Approvers } from '../presenters/run/plan.ts';
 import { pausedMessage, resultMessage, runMessage } from '../presenters/run/messages.ts';
 import { stepDetail } from '../presenters/run/progress.ts';
+import type { RunView } from '../presenters/run/view.ts';
 import { plainLine, renderMessage } from './render-message.ts';
 import { clip, escapeControl, paint, type Style } from './text.ts';
 
@@ -47,17 +48,12 @@ function turnLines(before: RunState, after: RunState, style: Style): string[] {
   });
 }
 
-/** True for a run whose result is the answer to a question: `status redis`, `plan redis`. */
-export function isQuestion({ plan, previewOnly }: RunState): boolean {
-  return previewOnly || ['status', 'disk', 'services', 'apps', 'logs'].includes(plan.verb);
-}
-
 /** Offers the diff if the plan was shown without it. */
 const diffAction = (state: RunState, command: string): Action[] =>
   isDiffLong(state) ? [{ id: 'retry', value: `${command} --diff`, label: 'Full diff' }] : [];
 
 /** What a run waits for people to decide; undefined when it doesn't. */
-export function findQuestion(state: RunState, approvers: Approvers): Message | undefined {
+export function findQuestion(state: RunView, approvers: Approvers): Message | undefined {
   if (state.status === 'paused') return pausedMessage(state);
   if (state.status !== 'waiting-approval') return undefined;
   const { lines = [], actions = [], ...message } = approvalMessage(state, approvers);
@@ -80,7 +76,7 @@ export function findQuestion(state: RunState, approvers: Approvers): Message | u
 }
 
 /** The answer to `plan`: what a deploy would change, and how to go on. */
-function planAnswer(state: RunState, withDiff: boolean): Message {
+function planAnswer(state: RunView, withDiff: boolean): Message {
   const { command } = state;
   return {
     ...planMessage(state, withDiff),
@@ -94,7 +90,7 @@ function planAnswer(state: RunState, withDiff: boolean): Message {
 
 /** The answer or result of a run that has ended. */
 export function endMessage(
-  state: RunState,
+  state: RunView,
   { withChecks, withDiff }: Pick<FollowOptions, 'withChecks' | 'withDiff'>,
 ): Message {
   const { plan, previewOnly, preview, ending } = state;
@@ -107,24 +103,24 @@ export function endMessage(
  * What happened between two states of a run: its steps, its plan, a question to people and how it ended. There may be
  * many events between them.
  */
-export function progressLines(before: RunState, after: RunState, options: FollowOptions): string[] {
+export function progressLines(before: RunState, after: RunView, options: FollowOptions): string[] {
   const { style, approvers, withDiff } = options;
   const { preview, status, approval, steps } = after;
   const messages: Message[] = [];
   const isPlanned = preview?.locked === false && preview.changes.length > 0 && before.preview?.hash !== preview.hash;
   const isReplanned = approval?.hasChanged === true && before.approval?.id !== approval.id;
-  if ((isPlanned || isReplanned) && !isQuestion(after)) messages.push(planMessage(after, withDiff));
+  if ((isPlanned || isReplanned) && !after.isQuestion) messages.push(planMessage(after, withDiff));
   const isNew = before.status !== status || before.approval?.id !== approval?.id;
   const question = isNew ? findQuestion(after, approvers) : undefined;
   if (question !== undefined) messages.push(question);
   if (isNew && status === 'ended') messages.push(endMessage(after, options));
   const shown = messages.map((message) => renderMessage(message, style));
-  if (isQuestion(after)) return shown.flat();
+  if (after.isQuestion) return shown.flat();
   return [
     ...(isRolling(after.plan)
       ? turnLines(before, after, style)
       : steps.flatMap((step, at) =>
-          isRollback(after.plan.steps[at]) || (step.isAbsent === true && after.plan.verb === 'adopt')
+          isRollback(after.plan.steps[at]) || after.presenter.hidesStep?.(step)
             ? []
             : stepLines(before.steps[at], step, style),
         )),
@@ -133,7 +129,7 @@ export function progressLines(before: RunState, after: RunState, options: Follow
 }
 
 /** What the run does now, for a line that is replaced by the next one. */
-export function currentLine(state: RunState, style: Style): string {
+export function currentLine(state: RunView, style: Style): string {
   const { title, lines: [detail = title] = [] } = runMessage(state);
   return `${paint('›', 'cyan', style)} ${clip(plainLine(isRolling(state.plan) ? title : detail, style), style.columns - 3)}`;
 }

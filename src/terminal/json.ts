@@ -1,7 +1,6 @@
-import type { Reply } from '../commands/index.ts';
+import { viewRun, type Reply } from '../commands/index.ts';
 import { KeybuzzError, explainError, type Choice } from '../core/errors.ts';
 import { printableJson } from '../core/text.ts';
-import { buildChecklist } from '../presenters/run/checklist.ts';
 import type { Diagnosis } from './doctor.ts';
 
 /** What `--json` prints; docs/json.md describes it. `format` changes when a field changes its meaning. */
@@ -18,16 +17,17 @@ export interface JsonReply {
     | { kind: 'recovery'; lines: string[] };
 }
 
-/** The same for a command that was refused or failed before it had an answer. */
+/** What `--json` prints for a command that was refused or failed before it had an answer. */
 export interface JsonFailure {
   format: 1;
   exit: number;
   error: { code: string; message: string; fix: string; choices?: readonly Choice[] };
 }
 
-/** The document for a reply; that of `validate` has its checklist. */
+/** The document for a reply. It includes the checklist of a run that has one. */
 export function jsonOfReply(reply: JsonReply['reply'], exit: number): JsonReply {
-  const checklist = reply.kind === 'started' || reply.kind === 'run' ? buildChecklist(reply.state) : undefined;
+  const run = reply.kind === 'started' || reply.kind === 'run' ? viewRun(reply.state) : undefined;
+  const checklist = run?.presenter.checklist?.(run);
   return { format: 1, exit, reply: checklist === undefined ? reply : ({ ...reply, checklist } as Reply) };
 }
 

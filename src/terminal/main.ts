@@ -1,11 +1,11 @@
-import { joinWords, type Reply } from '../commands/index.ts';
+import { joinWords, viewRun, type Reply } from '../commands/index.ts';
 import { printableJson } from '../core/text.ts';
 import type { Engine, RunState } from '../jobs/index.ts';
 import { withoutOutput } from '../presenters/run/output.ts';
 import { planMessage, type Approvers } from '../presenters/run/plan.ts';
 import { errorMessage, replyMessage } from '../presenters/reply-messages.ts';
 import { EXIT, exitCodeOfError, exitCodeOfReply, exitCodeOfRun } from './exit-code.ts';
-import { currentLine, isQuestion, progressLines, findQuestion } from './follow.ts';
+import { currentLine, progressLines, findQuestion } from './follow.ts';
 import { formatJson, jsonOfError, jsonOfReply, type JsonFailure, type JsonReply } from './json.ts';
 import { renderMessage } from './render-message.ts';
 import type { Style } from './text.ts';
@@ -94,8 +94,12 @@ async function followLive(terminal: Terminal, run: Followed, options: Options): 
     terminal.write(`${isScreen ? ERASE_LINE : ''}${lines.map((line) => `${line}\n`).join('')}${current}`);
   let before = run.state;
   const last = await follow(terminal, run, (state) => {
-    const lines = progressLines(before, state, { ...options, style, approvers: terminal.findApprovers(state) });
-    write(lines, isScreen && !isSettled(state) ? currentLine(state, style) : '');
+    const lines = progressLines(before, viewRun(state), {
+      ...options,
+      style,
+      approvers: terminal.findApprovers(state),
+    });
+    write(lines, isScreen && !isSettled(state) ? currentLine(viewRun(state), style) : '');
     before = state;
   });
   if (last !== undefined && isSettled(last)) return exitCodeOfRun(last);
@@ -127,10 +131,10 @@ function replyLines(reply: Reply, terminal: Terminal, { isDetached, withDiff }: 
     if (reply.isCut) terminal.writeError('There are more events than one export can hold. Narrow it down.\n');
     return reply.lines.map(printableJson);
   }
-  if (reply.kind === 'started' && isQuestion(reply.state) && !isDetached) return [];
-  if (reply.kind !== 'run') return renderMessage(replyMessage(reply), style);
-  const { state } = reply;
-  const shown = renderMessage(withDiff ? planMessage(state, true) : replyMessage(reply), style);
+  if (reply.kind === 'started' && viewRun(reply.state).isQuestion && !isDetached) return [];
+  if (reply.kind !== 'run') return renderMessage(replyMessage(reply, viewRun), style);
+  const state = viewRun(reply.state);
+  const shown = renderMessage(withDiff ? planMessage(state, true) : replyMessage(reply, viewRun), style);
   const question = findQuestion(state, findApprovers(state));
   return question === undefined ? shown : [...shown, '', ...renderMessage(question, style)];
 }

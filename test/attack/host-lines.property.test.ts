@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
+import { viewRun } from '../../src/commands/index.ts';
 import { buildThread } from '../../src/bot/reporters/run-thread.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { DefectError } from '../../src/core/errors.ts';
@@ -118,19 +119,24 @@ describe('any host output', () => {
           const read = readOutput(bytes);
           const { events, state } = applied([...SUCCEEDED.slice(0, upTo), ...toEvents(read, exitCode)]);
           for (const event of events) RunEvent.parse(JSON.parse(JSON.stringify(event)));
-          assertMessage(slackMessage(runMessage(state)));
+          assertMessage(slackMessage(runMessage(viewRun(state))));
           for (const { message } of buildThread(RUN, events, askAnne)) assertMessage(slackMessage(message));
           for (const reply of [
             { kind: 'run', state, events },
             { kind: 'logs', state, step: 'install', host: 'redis-02', text: read.output },
           ] as const) {
-            assertMessage(slackMessage(replyMessage(reply)));
-            assertTerminal(renderMessage(replyMessage(reply), PLAIN));
+            assertMessage(slackMessage(replyMessage(reply, viewRun)));
+            assertTerminal(renderMessage(replyMessage(reply, viewRun), PLAIN));
             assertPrintedJson(printableJson(redact(JSON.stringify(reply))));
           }
           const { state: before } = applied(SUCCEEDED.slice(0, 1));
           assertTerminal(
-            progressLines(before, state, { style: PLAIN, approvers: askAnne(), withChecks: true, withDiff: true }),
+            progressLines(before, viewRun(state), {
+              style: PLAIN,
+              approvers: askAnne(),
+              withChecks: true,
+              withDiff: true,
+            }),
           );
         }),
         chooseParameters('host reports'),

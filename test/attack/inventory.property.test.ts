@@ -5,7 +5,7 @@ import { parse as parseYaml } from 'yaml';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { parseFilter } from '../../src/commands/grammar/arguments.ts';
 import { parse } from '../../src/commands/grammar/parse.ts';
-import { buildGrammar } from '../../src/commands/verbs/index.ts';
+import { buildGrammar, viewRun } from '../../src/commands/verbs/index.ts';
 import { planRequest } from '../../src/commands/planning/plan.ts';
 import { ConfigError, KeybuzzError } from '../../src/core/errors.ts';
 import { projectFile } from '../../src/core/project-file.ts';
@@ -65,7 +65,7 @@ function listInputs(inventory: Inventory): string[] {
 
 function assertInventory(inventory: Inventory): void {
   const { hosts } = inventory;
-  const message = replyMessage({ kind: 'inventory', title: 'inventory', hosts });
+  const message = replyMessage({ kind: 'inventory', title: 'inventory', hosts }, viewRun);
   assertMessage(slackMessage(message));
   assertTerminal(renderMessage(message, PLAIN));
   const odd = hosts.filter(

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { format } from '../../src/commands/grammar/format.ts';
 import { parse } from '../../src/commands/grammar/parse.ts';
-import { buildGrammar, VERBS } from '../../src/commands/verbs/index.ts';
+import { buildGrammar, VERBS, viewRun } from '../../src/commands/verbs/index.ts';
 import { joinWords } from '../../src/commands/grammar/tokenizer.ts';
 import { CommandError } from '../../src/core/errors.ts';
 import { printableJson } from '../../src/core/text.ts';
@@ -53,7 +53,7 @@ function assertCommand(text: string): void {
     return;
   }
   const state = runState({ ...WAITING, command });
-  const message = replyMessage({ kind: 'started', state, duplicate: false });
+  const message = replyMessage({ kind: 'started', state, duplicate: false }, viewRun);
   assertMessage(slackMessage(message));
   assertTerminal(renderMessage(message, PLAIN));
 }
@@ -101,7 +101,7 @@ describe('any typed command', () => {
             { kind: 'locks', locks: [lock] },
             { kind: 'locked', lock },
           ] as const) {
-            const message = replyMessage(reply as never);
+            const message = replyMessage(reply as never, viewRun);
             assertMessage(slackMessage(message));
             assertTerminal(renderMessage(message, PLAIN));
             assertPrintedJson(printableJson(JSON.stringify(reply)));

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { viewRun } from '../../src/commands/index.ts';
 import { buildThread, type Note } from '../../src/bot/reporters/run-thread.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { hashJson } from '../../src/core/hash.ts';
@@ -129,7 +130,7 @@ async function locksLeft({ redis, keys, lock: own }: Shard): Promise<string[]> {
 /** What Slack must show of a run: the text of its own message, and its thread. */
 function wantedInSlack(runId: string, events: readonly RunEvent[]): { root: string; thread: Note[] } {
   const state = reduce(runId, events);
-  const root = state === undefined ? '' : slackMessage(runMessage(state)).text;
+  const root = state === undefined ? '' : slackMessage(runMessage(viewRun(state))).text;
   return { root, thread: buildThread(runId, events, askAnne) };
 }
 

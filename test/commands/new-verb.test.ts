@@ -7,7 +7,7 @@ import { personOfSlack } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { explain } from '../../src/commands/verbs/access.ts';
 import { buildGrammar, VERBS } from '../../src/commands/verbs/index.ts';
-import { verb, type CommandContext } from '../../src/commands/verbs/verb.ts';
+import { verb, type CommandContext } from '../../src/commands/define/verb.ts';
 import { buildTools } from '../../src/mcp/tools.ts';
 import { connectInProcess } from '../mcp/client.ts';
 import { fakeEngine, hashScript, inventory, known, modules, POLICY } from './fakes.ts';
@@ -15,6 +15,7 @@ import { fakeEngine, hashScript, inventory, known, modules, POLICY } from './fak
 /** All that there is of it. */
 const uptime = verb({
   name: 'uptime',
+  section: 'inspect',
   summary: 'Show since when a host runs',
   risk: 'none',
   parameters: { host: HOST },

@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import * as z from 'zod';
 import { formatUsage } from '../../src/commands/grammar/spec.ts';
-import { sortIntoSections } from '../../src/commands/verbs/help.ts';
+import { groupBySection } from '../../src/commands/verbs/help.ts';
 import { VERBS } from '../../src/commands/verbs/index.ts';
 import { BotVariables, CommandVariables, SharedVariables, WorkerVariables } from '../../src/config/variables.ts';
 import { Platform } from '../../src/inventory/platform-schema.ts';
@@ -37,9 +37,8 @@ function flagRows(): Row[] {
 }
 
 function commandsPage(): string[] {
-  const lines = sortIntoSections(VERBS.map((verb) => ({ usage: formatUsage(verb), summary: verb.summary })));
-  const sections = [...new Set(lines.map(({ section = '' }) => section))].flatMap((section) => {
-    const rows = lines.filter((line) => line.section === section).map(({ usage, summary }) => [code(usage), summary]);
+  const sections = groupBySection(VERBS).flatMap(([section, verbs]) => {
+    const rows = verbs.map((verb) => [code(formatUsage(verb)), verb.summary]);
     return [`## ${section}`, table(['command', 'purpose'], rows)];
   });
   const modules = MODULES.map(({ name, title, aliases = [] }) => [code(name), title, aliases.join(', ')]);

@@ -81,7 +81,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
 
   async function validate(): Promise<{ state: RunState; lines: readonly ChecklistLine[] }> {
     const state = await command(real, 'validate');
-    return { state, lines: buildChecklist(state)?.lines ?? [] };
+    return { state, lines: buildChecklist(state).lines };
   }
 
   it(
@@ -224,7 +224,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       const others = MODULES.map(({ name }) => name).filter(
         (name) => !['inventory', 'base', 'lb', 'backup', 'services'].includes(name),
       );
-      expect(buildChecklist(state)?.blocking).toEqual([{ module: 'base', checks: ['services'], blocks: others }]);
+      expect(buildChecklist(state).blocking).toEqual([{ module: 'base', checks: ['services'], blocks: others }]);
       const overridden = await command(real, 'deploy redis --override fail2ban follows');
       expect(describeOutcome(overridden)).toMatch(/^ok/);
     },

@@ -2,6 +2,7 @@ import { readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { startRunningFleet } from '../../sandbox/demo/running-fleet.ts';
+import { viewRun } from '../../src/commands/index.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { progressLines } from '../../src/terminal/follow.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
@@ -98,7 +99,7 @@ describe('adopt all, on a running fleet without MinIO', () => {
     Object.assign(platform.fleet.world.get('queue-02')?.containers?.[0] ?? {}, { image: 'rabbitmq:4' });
     const before = await setup.engine.run(runId);
     await setup.type('anne', 'approve', runId);
-    expect(progressLines(before, await setup.engine.run(runId), TERMINAL).join('\n')).toMatch(
+    expect(progressLines(before, viewRun(await setup.engine.run(runId)), TERMINAL).join('\n')).toMatch(
       /image rabbitmq:4.*The plan has changed.*Modules +rabbitmq/s,
     );
     await setup.type('anne', 'reject', runId, 'later');

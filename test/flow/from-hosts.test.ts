@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { addApp, getApps } from '../../sandbox/fleet/apps/cluster.ts';
 import type { Container } from '../../sandbox/fleet/world.ts';
-import { createExecute, POLICY_VERBS, type Identity, type Reply } from '../../src/commands/index.ts';
+import { createExecute, POLICY_VERBS, viewRun, type Identity, type Reply } from '../../src/commands/index.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
@@ -192,7 +192,8 @@ describe('the log of a service or app', () => {
 
   it.each(['logs redis-01 shop', 'logs shop/api'])('is shown by `%s`, and only kept for a day', async (text) => {
     const { runId } = await run(text);
-    const show = async () => answerMessage(await bench.engine.run(runId)).parts?.find((part) => part.kind === 'output');
+    const show = async () =>
+      answerMessage(viewRun(await bench.engine.run(runId))).parts?.find((part) => part.kind === 'output');
     const line = (await show())?.text.split('\n')[0] ?? '';
     expect(JSON.stringify(await bench.engine.events(runId))).not.toContain(line);
     const keys = createKeys(bench.prefix);
@@ -220,7 +221,7 @@ describe('the log of a service or app', () => {
   });
 
   it("hides the worker's own secrets", async () => {
-    const { parts } = answerMessage(await run('logs redis-01 shop'));
+    const { parts } = answerMessage(viewRun(await run('logs redis-01 shop')));
     expect(parts).toMatchObject([{ text: 'listening with [REDACTED:HCLOUD_TOKEN]' }]);
   });
 });

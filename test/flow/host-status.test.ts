@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { SimulatedHost } from '../../sandbox/fleet/world.ts';
+import { viewRun } from '../../src/commands/index.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { answerMessage } from '../../src/presenters/answer-message.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
@@ -27,7 +28,7 @@ const change = (host: string, to: Partial<SimulatedHost>) => Object.assign(platf
 /** What the terminal prints, then its exit code. */
 async function ask(text: string): Promise<string> {
   const { exit, runId } = await setup.type('olga', ...text.split(' '));
-  const message = answerMessage(await setup.engine.run(runId));
+  const message = answerMessage(viewRun(await setup.engine.run(runId)));
   return [...renderMessage(message, { columns: 70, isColour: false, timeZone: 'UTC' }), `exit ${exit}`].join('\n');
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { SCRIPTS } from '../../sandbox/fleet/index.ts';
 import type { Call, Container, ScriptResult, SimulatedHost } from '../../sandbox/fleet/world.ts';
-import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
+import { createExecute, POLICY_VERBS, viewRun } from '../../src/commands/index.ts';
 import { listApprovalSubjects } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
@@ -171,7 +171,7 @@ describe('restart', () => {
     const run = await type('restart redis-01 redis-server');
     expect(listKinds(run)).toEqual(['primary', 'service']);
     expect(await approve(run)).toMatch(/^ok/);
-    const { lines } = resultMessage(await bench.reached(run.runId, 0, 'ended'));
+    const { lines } = resultMessage(viewRun(await bench.reached(run.runId, 0, 'ended')));
     expect(lines).toEqual([['Moved the primary first: writes paused for up to 0.2 s']]);
   });
 
@@ -201,7 +201,7 @@ describe('the test writes of a restart', () => {
   async function finish(run: RunState, outcome = /^ok/) {
     expect(await approve(run)).toMatch(outcome);
     const state = await bench.reached(run.runId, 0, 'ended');
-    const { mark, title, lines = [] } = resultMessage(state);
+    const { mark, title, lines = [] } = resultMessage(viewRun(state));
     const worked = state.steps.filter(({ hosts }) => hosts.some(({ attempt }) => attempt > 0)).map(({ id }) => id);
     return { mark, title: JSON.stringify(title), lines: lines.flat(), worked, exitCode: exitCodeOfRun(state) };
   }
@@ -309,7 +309,7 @@ describe('logs of a service', () => {
     writeFileSync(join(bench.credentialsDirectory, 'other.env'), 'export A_SUPERPASS="two words"\nA_USER=keybuzz\n');
     addContainer('redis-01', 'app', { log: ['keybuzz sent two words'] });
     const run = await type('logs redis-01 app');
-    expect(answerMessage(run).parts).toMatchObject([{ text: 'keybuzz sent [REDACTED:A_SUPERPASS]' }]);
+    expect(answerMessage(viewRun(run)).parts).toMatchObject([{ text: 'keybuzz sent [REDACTED:A_SUPERPASS]' }]);
     for (const text of ['logs redis-01 app', `logs ${run.runId}`, `runs ${run.runId}`]) {
       await expect(type(text, 'U0ROB')).rejects.toMatchObject({ code: 'KEYBUZZ_NOT_ALLOWED' });
     }
@@ -321,7 +321,10 @@ describe('alerts', () => {
   it('are raised for a module while it is adopted, and not for its settings', async () => {
     failing = ['repaired', 'setting'];
     expect(await listAlarms('redis')).toEqual([]);
-    expect(answerMessage(await type('status redis')).actions?.map(toCommand)).toEqual(['adopt redis', 'status']);
+    expect(answerMessage(viewRun(await type('status redis'))).actions?.map(toCommand)).toEqual([
+      'adopt redis',
+      'status',
+    ]);
     await setAdopted(base.store, 'redis', true);
     expect(await listAlarms('redis')).toEqual(['repaired']);
     await setAdopted(base.store, 'redis', false);
@@ -345,7 +348,7 @@ describe('alerts', () => {
     expect(await listAlarms('services')).toEqual(['redis-03/new']);
     const alert = await bench.engine.alerts.alert('redis-1');
     const view = { alert, subject: { suppressedBy: '' }, lastChange: undefined, isAdopted: true };
-    for (const { actions = [] } of [alertMessage(view), answerMessage(await type('status redis'))]) {
+    for (const { actions = [] } of [alertMessage(view), answerMessage(viewRun(await type('status redis')))]) {
       expect(actions.map(toCommand)).toContain('services redis-03');
       expect(actions.map(toCommand)).not.toContain('deploy redis');
     }

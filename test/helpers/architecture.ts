@@ -28,6 +28,7 @@ const TREE: readonly string[] = [
   'commands',
   'commands/resolver',
   'commands/verbs',
+  'commands/define',
   'commands/planning',
   'commands/policy',
   'commands/grammar',
@@ -76,6 +77,17 @@ const OWNERS: [packages: RegExp, owner: string][] = [
 /** Words that only this project's authors would understand. */
 const PRIVATE_WORDS =
   /workshop|material|heeded|woken|standstill|aftermath|\btold|told\b|who-?is-?meant|clearance|misuse/i;
+
+/** The folders that show runs. They get what is special about a command from its presenter. */
+const SHOWING_RUNS = /^src\/(presenters|terminal|mcp|bot)\//;
+
+/** Ways to read a plan's command: its `verb`, or the text of its `title` or `command`. */
+const READS_VERB = [
+  /\bplan\??\.verb\b/,
+  /\{[^{}]*\bverb\b[^{}]*\} = [\w.]*\bplan\b/,
+  /\bplan: \{[^{}]*\bverb\b/,
+  /\b(?:plan\.title|(?:state|run)\.command)(?: [!=]==|\.(?:startsWith|includes|split|match)\()/,
+];
 
 /** All module specifiers in a file: static, type-only, re-exported and dynamic imports. */
 export function listImports(text: string): string[] {
@@ -141,6 +153,9 @@ export function findViolations(files: readonly SourceFile[]): string[] {
     if (findDepth(path) === -1) faults.push(`${path}: its folder is not in the tree`);
     if (text.includes('process.env') && !path.startsWith('src/config/')) {
       faults.push(`${path} reads process.env: only src/config/ does; take the value from a config`);
+    }
+    if (SHOWING_RUNS.test(path) && READS_VERB.some((pattern) => pattern.test(text))) {
+      faults.push(`${path} tells runs apart by their command: let the command's presenter provide what differs`);
     }
     return [...faults, ...faultsOfNames(file)];
   });

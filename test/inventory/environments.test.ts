@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
-import { createExecute } from '../../src/commands/index.ts';
+import { createExecute, viewRun } from '../../src/commands/index.ts';
 import { planRequest } from '../../src/commands/planning/plan.ts';
 import { assessServers } from '../../src/hetzner/server-checks.ts';
 import type { ServerAnswer } from '../../src/hetzner/schemas.ts';
@@ -52,7 +52,7 @@ describe('a host of another environment', () => {
     ['inventory subrole=worker', '6 hosts'],
     ['inventory WORKER-06.staging.example.', '1 host'],
   ])('is listed by `%s`', async (command, title) => {
-    const shown = JSON.stringify(replyMessage(await execute(command)));
+    const shown = JSON.stringify(replyMessage(await execute(command), viewRun));
     expect(shown).toContain(title);
     expect(shown).toContain('k8s-worker-06 (staging)');
   });

@@ -71,8 +71,8 @@ describe('a module that is added to the list', () => {
       run.append({ type: 'checks.answered', step, results, hosts: [] });
       run.append({ type: 'step.finished', step, outcome: 'ok', reason: '', fix: '' });
     }
-    const lines = buildChecklist(run.state, modules)?.lines;
-    expect(lines?.filter(({ section }) => section === 'Stateful')).toMatchObject([
+    const lines = buildChecklist(run.state, modules).lines;
+    expect(lines.filter(({ section }) => section === 'Stateful')).toMatchObject([
       { title: 'Qdrant', answer: 'pass', evidence: '2 of 2 checks passed' },
       { title: 'Backups' },
     ]);

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { viewRun } from '../../src/commands/index.ts';
 import { homeView } from '../../src/bot/views/home.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
@@ -144,7 +145,7 @@ describe('messages', () => {
       { type: 'step.finished', step: 'base', outcome: 'failed', reason: '', fix: 'Deploy base first.' },
       { type: 'run.ended', ending: 'refused', reason: '', fix: 'Deploy base first.' },
     ]);
-    const { actions = [] } = runMessage(refused);
+    const { actions = [] } = runMessage(viewRun(refused));
     expect(actions.map((action) => `${action.label}: ${toCommand(action)}`)).toEqual(['Plan deploy: deploy base']);
   });
 
@@ -153,7 +154,7 @@ describe('messages', () => {
     const links: Readonly<Record<string, string>> = { [waiting.runId]: 'p2', 'rabbitmq-1': 'p3', lb: 'p4' };
     const digest = {
       platform: platformWith({ rabbitmq: { state: 'degraded', cause: 'RabbitMQ is down on queue-02' } }),
-      approvals: [waiting],
+      approvals: [viewRun(waiting)],
       paused: [],
       unreviewed: [],
       alerts: [subject],
@@ -192,7 +193,7 @@ describe('messages', () => {
   it('Help looks as agreed', async () => {
     const mayDoAll = parsePolicy(POLICY.replace('verbs: [status,', "verbs: ['*', status,"), 'policy.yaml', known);
     const help = await open(MODULES, mayDoAll).slack('U0ANDRE', 'help');
-    expect(toLayout(slackMessage(replyMessage(help)))).toEqual(LAYOUTS.Help);
+    expect(toLayout(slackMessage(replyMessage(help, viewRun)))).toEqual(LAYOUTS.Help);
   });
 
   it("help's tasks fit on a phone: ten lines of 42 characters", () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { createSite, type Site } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
+import { viewRun } from '../../src/commands/index.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import { resultMessage } from '../../src/presenters/run/messages.ts';
@@ -61,8 +62,8 @@ describe('enroll all', () => {
   });
 
   it.each([
-    ['Slack', () => JSON.stringify(slackMessage(planMessage(run)))],
-    ['a terminal', () => renderMessage(planMessage(run), STYLE).join('\n')],
+    ['Slack', () => JSON.stringify(slackMessage(planMessage(viewRun(run))))],
+    ['a terminal', () => renderMessage(planMessage(viewRun(run)), STYLE).join('\n')],
   ])('shows every fingerprint in %s, those that need a look first', (_where, render) => {
     const text = render();
     for (const host of newHosts())
@@ -78,7 +79,7 @@ describe('enroll all', () => {
     const ended = await real.when(run, hasStopped);
     expect(ended.ending?.ending).toBe('ok');
     expect(real.slack.wire()).toContain('has a different key for maria-03');
-    expect(slackMessage(resultMessage(ended)).text).toBe('Enrolled 50 hosts, left out queue-01');
+    expect(slackMessage(resultMessage(viewRun(ended))).text).toBe('Enrolled 50 hosts, left out queue-01');
     const pinned = readFileSync(site.knownHostsFile, 'utf8');
     for (const host of newHosts()) expect(findKey(host, pinned)).toBe(findKey(host));
     expect([findKey(PINNED, pinned), findKey(OFF, pinned)]).toEqual([findKey('redis-01'), undefined]);

@@ -1,8 +1,9 @@
 import type { AllMiddlewareArgs, App, BlockAction, SlackActionMiddlewareArgs } from '@slack/bolt';
+import { viewRun } from '../../commands/index.ts';
+import { capitalise } from '../../core/text.ts';
 import { findModule } from '../../modules/index.ts';
 import { ACTION_IDS, toCommand, type ActionId } from '../../presenters/message/actions.ts';
 import { planMessage, type Approvers } from '../../presenters/run/plan.ts';
-import { capitalise } from '../../presenters/run/words.ts';
 import { quoted, say } from '../../presenters/message/rich-text.ts';
 import { checksMessage } from '../../presenters/status-message.ts';
 import type { Engine, RunState } from '../../jobs/index.ts';
@@ -47,7 +48,7 @@ function checksModal({ plan, steps }: RunState) {
 
 /** Titled with the command: "Deploy redis". */
 function planModal(run: RunState) {
-  return messageModal(capitalise(run.plan.title), planMessage(run));
+  return messageModal(capitalise(run.plan.title), planMessage(viewRun(run)));
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { viewRun } from '../../commands/index.ts';
 import type { ExecuteRemotely } from '../../commands/remote.ts';
 import type { Clock } from '../../core/clock.ts';
 import { CommandError, ExternalError, KeybuzzError, RefusedError } from '../../core/errors.ts';
@@ -142,7 +143,7 @@ async function answerOnce(parts: InteractionParts, interaction: Interaction): Pr
     };
     const reply = await execute(text, { identity, ...where, interaction: key }, waiting);
     if (reply.kind === 'audit-export') await putExport(parts, interaction, reply);
-    return (await isShown(engine, interaction, reply)) ? undefined : replyMessage(reply);
+    return (await isShown(engine, interaction, reply)) ? undefined : replyMessage(reply, viewRun);
   } catch (error) {
     if (error instanceof ExternalError || error === signal.reason) throw error;
     const command = text.replace(CODE_FLAG, '');

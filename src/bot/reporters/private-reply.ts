@@ -1,3 +1,4 @@
+import { viewRun } from '../../commands/index.ts';
 import type { RunState } from '../../jobs/index.ts';
 import { answerMessage } from '../../presenters/answer-message.ts';
 import { messageFor } from '../../presenters/message/message.ts';
@@ -21,7 +22,7 @@ export async function replyPrivately(
   const { runId, status, origin, person } = state;
   if (status !== 'ended' || messageRefs.root === 'answered') return;
   const user = person.slack ?? '';
-  const message = slackMessage(messageFor(answerMessage(state), (command) => parts.mayUse(user, command)));
+  const message = slackMessage(messageFor(answerMessage(viewRun(state)), (command) => parts.mayUse(user, command)));
   try {
     await clients.interactive.chat.postEphemeral({ channel: origin.channel, user, ...message });
   } catch (error) {

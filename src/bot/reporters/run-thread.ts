@@ -1,3 +1,4 @@
+import { viewRun } from '../../commands/index.ts';
 import { applyEvent, type RunEvent, type RunState } from '../../jobs/index.ts';
 import { isChange } from '../../modules/contract/plan.ts';
 import type { Message } from '../../presenters/message/message.ts';
@@ -31,7 +32,7 @@ const hasPlan = (notes: Notes): boolean => [...notes.keys()].some((key) => key.s
 
 function addPlan(notes: Notes, state: RunState, seq: number): void {
   const key = `plan-${seq}`;
-  const note = { key, message: planMessage(state), isBroadcast: false };
+  const note = { key, message: planMessage(viewRun(state)), isBroadcast: false };
   const file = planFile(state, hasPlan(notes) ? `-${seq}` : '');
   notes.set(key, isDiffLong(state) ? { ...note, file } : note);
 }
@@ -45,7 +46,7 @@ function updateApproval(notes: Notes, state: RunState, at: string, findApprovers
   const key = `approval-${approval.id}`;
   const isOpen = approval.decision === 'pending' && state.status === 'waiting-approval' && cancel === undefined;
   const message = isOpen
-    ? approvalMessage(state, findApprovers(state))
+    ? approvalMessage(viewRun(state), findApprovers(state))
     : cancel !== undefined && approval.decision === 'pending'
       ? answeredLine('Cancelled', cancel.person, cancel.at)
       : answeredMessage(state, at);
@@ -69,7 +70,7 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
       return;
     case 'approval.reminded': {
       const key = reminderKey(body.approval);
-      notes.set(key, { key, message: reminderMessage(state, findApprovers(state)), isBroadcast: false });
+      notes.set(key, { key, message: reminderMessage(viewRun(state), findApprovers(state)), isBroadcast: false });
       return;
     }
     case 'approval.given':
@@ -82,7 +83,7 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
       if (state.approval?.decision === 'pending') updateApproval(notes, state, at, findApprovers);
       return;
     case 'run.paused':
-      notes.set(paused, { key: paused, message: pausedMessage(state), isBroadcast: true });
+      notes.set(paused, { key: paused, message: pausedMessage(viewRun(state)), isBroadcast: true });
       return;
     case 'resume.requested': {
       const key = `paused-${state.attempt - 1}`;
@@ -94,7 +95,12 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
       return;
     case 'run.ended':
       if (state.previewOnly || !hasPlan(notes) || !state.plan.steps.some(isChange)) return;
-      notes.set('result', { key: 'result', message: resultMessage(state), isBroadcast: false, file: logFile(state) });
+      notes.set('result', {
+        key: 'result',
+        message: resultMessage(viewRun(state)),
+        isBroadcast: false,
+        file: logFile(state),
+      });
       return;
     default:
       return;

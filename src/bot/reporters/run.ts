@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { viewRun } from '../../commands/index.ts';
 import type { Engine, RunState } from '../../jobs/index.ts';
 import { isChange } from '../../modules/contract/plan.ts';
 import { answerMessage } from '../../presenters/answer-message.ts';
@@ -79,7 +80,7 @@ function movedNote({ parts, state, messageRefs: { moved = '', place } }: Report)
 function rootMessage(report: Report): SlackMessage {
   const { state } = report;
   const isAnswer = state.status === 'ended' && !state.plan.steps.some(isChange);
-  const message: Message = isAnswer ? answerMessage(state) : runMessage(state);
+  const message: Message = isAnswer ? answerMessage(viewRun(state)) : runMessage(viewRun(state));
   return slackMessage({ ...message, parts: [...(message.parts ?? []), ...movedNote(report)] });
 }
 

@@ -1,10 +1,11 @@
 import type { ActionsBlock, Button, HomeView, KnownBlock, SectionBlock } from '@slack/types';
+import { capitalise } from '../../core/text.ts';
+import { viewRun } from '../../commands/index.ts';
 import type { RunState } from '../../jobs/index.ts';
 import type { SubjectState } from '../../monitoring/index.ts';
 import { causeOfAlert } from '../../presenters/alert-messages.ts';
 import type { ModuleStatus } from '../../presenters/platform.ts';
 import { bold, link, say, time } from '../../presenters/message/rich-text.ts';
-import { capitalise, chooseWords } from '../../presenters/run/words.ts';
 import { context, line, lineSections, plain, section } from './mrkdwn.ts';
 import { EMOJI, mrkdwn } from './slack-message.ts';
 
@@ -40,7 +41,8 @@ const header = (text: string): KnownBlock => ({ type: 'header', text: plain(text
 /** Rows that wait for the person; the button leads to the question in its thread. */
 function waitingRow({ run, link: url }: LinkedRun): SectionBlock {
   const isPaused = run.status === 'paused';
-  const question = isPaused ? `${capitalise(chooseWords(run).noun)} is paused` : `Approve ${chooseWords(run).noun}?`;
+  const { noun } = viewRun(run).words;
+  const question = isPaused ? `${capitalise(noun)} is paused` : `Approve ${noun}?`;
   const until = run.approval === undefined || isPaused ? [] : say`, expires ${time(run.approval.expiresAt)}`;
   const text = section(
     `${isPaused ? ':warning:' : ':raised_hand:'} ${mrkdwn([bold(question)])}\n${mrkdwn(say`${run.person.name}${until}`)}`,

@@ -1,8 +1,8 @@
 import type { InputBlock, ModalView, PlainTextOption } from '@slack/types';
+import { viewRun } from '../../commands/index.ts';
 import type { RunState } from '../../jobs/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
 import { confirmMessage, nameToConfirm } from '../../presenters/run/plan.ts';
-import { chooseWords } from '../../presenters/run/words.ts';
 import { line, plain } from './mrkdwn.ts';
 import { slackMessage } from './slack-message.ts';
 
@@ -176,7 +176,7 @@ export function confirmModal(
   state: RunState,
   { isUnreviewed, needsCode }: { isUnreviewed: boolean; needsCode: boolean },
 ): ModalView {
-  const { start } = chooseWords(state);
+  const { start } = viewRun(state).words;
   const { approval } = state;
   const isLast = (approval?.given.length ?? 0) + 1 >= (approval?.needed ?? 1);
   const name = nameToConfirm(state);
@@ -194,7 +194,7 @@ export function confirmModal(
     submit: plain(isLast ? start : 'Approve', 24),
     close: plain('Back', 24),
     blocks: [
-      ...slackMessage(confirmMessage(state, isUnreviewed)).blocks,
+      ...slackMessage(confirmMessage(viewRun(state), isUnreviewed)).blocks,
       ...(name === '' ? [] : [input(CONFIRM_MODAL.name, `Type ${name} to confirm`, 40)]),
       ...(needsCode ? [input(CONFIRM_MODAL.code, 'One-time code from your authenticator app', 20)] : []),
     ],

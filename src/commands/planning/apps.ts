@@ -34,7 +34,6 @@ function planOnApp(verb: string, target: AppTarget, steps: Step[], tag = ''): Pl
     steps,
     locks: isRead ? [] : [APPS_MODULE],
     isRefusable: true,
-    isJudgedByScripts: true,
   };
   return { plan };
 }

@@ -5,6 +5,8 @@ import { highestRisk, targetsOfStep, type Plan } from '../../modules/contract/pl
 import { suggestion } from '../grammar/suggest.ts';
 import { planRequest, type PlannedRun, type PlanSources } from './plan.ts';
 
+const BACKUP_JOB = 'A job on the backup host must not hold up other runs, or suppress alerts.';
+
 /** They show or need the recovery sheet, so they make no run: see src/cli/recovery.ts. */
 export const RECOVERY_COMMANDS = ['backup key', `restore ${OWN_STATE}`];
 
@@ -37,8 +39,8 @@ function findSource(name: string, { modules, inventory }: PlanSources): Source {
 }
 
 /**
- * `status`, `validate` or `backup` of a module. Only the module `backup` takes a source; empty: all of them. Its jobs take
- * no lock, so they hold up no other run and suppress no alert. Throws CommandError.
+ * `status`, `validate` or `backup` of a module. Only the module `backup` takes a source; empty: all of them.
+ * Throws CommandError.
  */
 export function planWithSource(
   request: { verb: string; module: string; source: string },
@@ -55,7 +57,10 @@ export function planWithSource(
   const { plan } = planRequest({ verb, module, target }, sources);
   if (verb === 'status') return { plan: { ...plan, subject: target || BACKUP } };
   const title = verb === 'backup' ? `backup ${target || 'all'}` : plan.title;
-  return { plan: { ...plan, title, subject: target || 'all sources', locks: [], isRefusable: true } };
+  return {
+    plan: { ...plan, title, subject: target || 'all sources', locks: [], isRefusable: true },
+    unlockedBecause: BACKUP_JOB,
+  };
 }
 
 /** The plan of `restore`. It needs the rights and approvals of both `backup` and the source's module. Throws CommandError. */
@@ -78,5 +83,5 @@ export function planRestore(name: string, request: Omit<RestoreRequest, 'source'
     // Even a copy, which touches none of the source's hosts, exposes its data.
     scopes: [BACKUP, source.module].map((module) => ({ verb: 'restore', module, hosts, risk: highestRisk(steps) })),
   };
-  return { plan };
+  return { plan, ...(request.isCopy && { unlockedBecause: BACKUP_JOB }) };
 }

@@ -1,7 +1,8 @@
 import { CommandError } from '../../core/errors.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { Plan, Step } from '../../modules/contract/plan.ts';
-import { describeMembership, locksOn, modulesOn } from './reboot.ts';
+import { locksOn, modulesOn } from './locks.ts';
+import { describeMembership } from './reboot.ts';
 import type { PlanSources } from './stages.ts';
 
 /** Throws CommandError when the module can't replace a primary on this host. */

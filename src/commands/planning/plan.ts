@@ -15,7 +15,14 @@ export interface PlannedRun {
   plan: Plan;
   /** Show what would change and end there. */
   previewOnly?: true;
+  /** What the run does, as in "You can't check redis". Default: the command as it was typed. */
+  what?: string;
+  /** Why the plan's changes need no lock. Without a reason they always get locks: see `withLocks`. */
+  unlockedBecause?: string;
 }
+
+/** The command that a plan is made for: its name, and its text without flags. */
+export type Command = Pick<Plan, 'title' | 'verb'>;
 
 /** A command for one module or for all of them. */
 export interface ModuleRequest {
@@ -145,8 +152,8 @@ export interface Holding {
 }
 
 /**
- * The plan that takes a lock from its holder; `verb` is the policy's name for that. It takes no lock itself, since the
- * holder may never release this one. If that is a run, the plan concerns all that this run touches.
+ * The plan that takes a lock from its holder; `verb` is the policy's name for that. If the holder is a run, the
+ * plan concerns everything that this run touches.
  */
 export function planForceUnlock(verb: string, lock: string, sources: PlanSources, holder?: Holding): PlannedRun {
   const request = requestOnLock(verb, lock, sources);
@@ -158,6 +165,7 @@ export function planForceUnlock(verb: string, lock: string, sources: PlanSources
   const scopes = (holder?.scopes ?? []).map((scope): Scope => ({ ...scope, verb, risk }));
   return {
     plan: { title: `unlock ${lock} --force`, verb, subject: lock, module: request.module, steps, locks: [], scopes },
+    unlockedBecause: 'The holder may never release the lock.',
   };
 }
 

@@ -1,9 +1,10 @@
 import { CommandError } from '../../core/errors.ts';
 import { findOrchestrator, hostNamed, select, type Host } from '../../inventory/index.ts';
 import { listGating } from '../../modules/contract/checks.ts';
-import { type Module, type Restarted, hostsOfModule } from '../../modules/contract/module.ts';
+import type { Module, Restarted } from '../../modules/contract/module.ts';
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
 import { BOOT_SCRIPT, checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
+import { locksOn, modulesOn } from './locks.ts';
 import type { PlanSources } from './stages.ts';
 
 /** For the host to stop its services, and for Hetzner to carry out the request. */
@@ -11,26 +12,6 @@ const POWER_TIMEOUT_SECONDS = 600;
 
 /** For the host's modules to recover once it responds again. */
 const RECOVERY_SECONDS = 300;
-
-/** Listing a module's hosts is slow, and `update all` needs them several times for each host. */
-const deployableBySources = new WeakMap<PlanSources, { module: Module; hosts: string[] }[]>();
-
-/** The deployable modules that use this host, in their order. */
-export function modulesOn(host: Pick<Host, 'name'>, sources: PlanSources): Module[] {
-  const deployable =
-    deployableBySources.get(sources) ??
-    sources.modules
-      .filter((module) => module.isAdopted ?? 'deploy' in module.operations)
-      .map((module) => ({ module, hosts: hostsOfModule(module, sources.inventory) }));
-  deployableBySources.set(sources, deployable);
-  return deployable.filter(({ hosts }) => hosts.includes(host.name)).map(({ module }) => module);
-}
-
-/** Locks of the host's clusters. A module for every host (base) locks all clusters; only its own lock is taken. */
-export function locksOn(modules: readonly Module[]): string[] {
-  const own = modules.flatMap(({ name, locks, isPerHost }) => (isPerHost === true ? [name] : locks));
-  return [...new Set(own)].sort();
-}
 
 /** For whoever approves that a host goes down: a line for each module on it, and one for the locks. */
 export function describeMembership(host: string, modules: readonly Module[], locks: readonly string[]): string[] {

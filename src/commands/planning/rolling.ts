@@ -8,8 +8,9 @@ import { hostServices } from '../../modules/services/index.ts';
 import { withoutSource } from '../../modules/shared/ports.ts';
 import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
+import { locksOn, modulesOn } from './locks.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
-import { checksAround, locksOn, modulesOn, rebootRequirement, rebootSteps, withLifeCycle } from './reboot.ts';
+import { checksAround, rebootRequirement, rebootSteps, withLifeCycle } from './reboot.ts';
 
 /** For a download or an installation; a new kernel with modules that are built on the host takes longest. */
 const PACKAGES_SECONDS = 1800;
@@ -39,7 +40,7 @@ function rebootIfNeeded(host: Host): Step[] {
 }
 
 /** An installation takes long enough for a cluster to change. Only a replica still passes all checks once it has left. */
-function lastLook({ name, checks }: Module, host: Host): Step {
+function finalCheck({ name, checks }: Module, host: Host): Step {
   const must = checks.some(({ id }) => id === ONE_PRIMARY) ? listGating(checks, 'restart') : [];
   const step = checksStep(`peers-${name}`, `Check that ${name} can still spare it`, must, REPLICATION_SECONDS);
   return { ...step, of: name, without: host.name, onlyFor: name };
@@ -63,14 +64,14 @@ function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
   const clusters = listClusters(host, sources).filter((module) => modulesOn(host, sources).includes(module));
   // Checking base would suppress its alerts for all hosts, for as long as any has its turn.
   const checks = [...clusters, hostServices].map((module) => checksAround(module, host, 'work'));
-  const lastLooks = clusters.filter(({ leave }) => leave !== undefined).map((module) => lastLook(module, host));
+  const finalChecks = clusters.filter(({ leave }) => leave !== undefined).map((module) => finalCheck(module, host));
   const forPackages = { onlyFor: 'packages', timeoutSeconds: PACKAGES_SECONDS };
   const work = [
     action('install', 'Install the packages', {
       ...forPackages,
       effect: 'Services restart, one node of a cluster at a time',
     }),
-    ...lastLooks,
+    ...finalChecks,
     action('restart', 'Restart services, or prepare the reboot', { onlyFor: 'restart', redactsAll: true }),
     ...rebootIfNeeded(host),
     action('finish', 'Start what was running before', { always: true, redactsAll: true }),
@@ -137,7 +138,6 @@ function planTurns(
     steps: turns.flatMap(({ steps }) => steps),
     stages: turns.map(({ stage }) => stage),
     locks,
-    isJudgedByScripts: true,
   };
   return { plan };
 }

@@ -13,7 +13,7 @@ import {
   type Stage,
 } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
-import { modulesOn } from './reboot.ts';
+import { modulesOn } from './locks.ts';
 import type { PlanSources } from './stages.ts';
 
 /** The modules with a role on this host; with `isServing` only those that listen on a port there. */
@@ -45,7 +45,7 @@ function listOwners(host: string, module: string, sources: PlanSources): string[
 
 function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scope[] {
   const steps = stepsOfStage(plan, stage);
-  const isStatus = ['apps', 'disk'].includes(plan.verb) || (hasSeveralStages(plan) && !steps.some(isChange));
+  const isStatus = hasSeveralStages(plan) && !steps.some(isChange);
   const own = { ...scopeOfStage(plan, stage), ...(isStatus && { verb: 'status' }) };
   const on = (host: string, modules: string[]) => modules.map((module) => ({ ...own, module, hosts: [host] }));
   const ofOwners = (hosts: string[]) =>
@@ -71,9 +71,12 @@ function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scop
   ];
 }
 
-/** Adds the scopes that follow from a plan's steps, so that no verb can forget a module whose hosts it touches. */
-export function withScopes(plan: Plan, sources: PlanSources): Plan {
-  const found = listStages(plan).flatMap((stage) => listScopesOfStage(plan, stage, sources));
+/**
+ * Adds the scopes that follow from a plan's steps, so that no command can forget a module whose hosts it touches. `verb`
+ * is the name by which the policy must grant them.
+ */
+export function withScopes(plan: Plan, sources: PlanSources, verb = plan.verb): Plan {
+  const found = listStages(plan).flatMap((stage) => listScopesOfStage({ ...plan, verb }, stage, sources));
   const merged = new Map<string, Scope>();
   for (const scope of [...(plan.scopes ?? []), ...found]) {
     const key = `${scope.verb} ${scope.module} ${scope.risk}`;

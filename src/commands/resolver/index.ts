@@ -3,7 +3,7 @@ import type { Reply } from '../../presenters/reply.ts';
 import { shown } from '../grammar/parameters.ts';
 import { parse, parseWithApps, wordsOf, type Parsed } from '../grammar/parse.ts';
 import { RECOVERY_COMMANDS } from '../planning/backups.ts';
-import type { CommandContext, Verb } from '../verbs/verb.ts';
+import type { CommandContext, Verb } from '../define/verb.ts';
 import { isDoubtful } from './doubt.ts';
 import { interpret, type Interpretation } from './interpret.ts';
 import { loadKnown, loadNames } from './load.ts';

@@ -4,7 +4,7 @@ import { APP_VERBS, mayRun } from '../policy/rules.ts';
 import { requestOnAlert } from '../verbs/alerts.ts';
 import { listVisible } from '../verbs/runs.ts';
 import { statusRequests } from '../verbs/status.ts';
-import type { CommandContext } from '../verbs/verb.ts';
+import type { CommandContext } from '../define/verb.ts';
 import type { Known } from './known.ts';
 
 const RUNS_SEARCHED = 30;

@@ -8,10 +8,9 @@ export const AUXILIARIES = 'is are was were did does has have';
 
 export const HELP = 'help man docs';
 
-// Word by word, since no sentence of KeyBuzz may contain some of them.
-export const PRIMARY = ['primary', 'master', 'leader', 'writer'].join(' ');
-export const REPLICA = ['replica', 'slave', 'standby', 'secondary', 'follower'].join(' ');
-export const DRY_RUN = ['dry-run', 'dryrun', 'preview'].join(' ');
+export const PRIMARY = 'primary master leader writer';
+export const REPLICA = 'replica slave standby secondary follower';
+export const DRY_RUN = 'dry-run dryrun preview';
 
 /** They rule out a change, or a part of it. */
 export const NEGATIONS = `don't dont do-not never shouldn't should-not must-not no-need no-restart no-reboot no-failover

@@ -1,5 +1,6 @@
 import { BusyError, RefusedError } from '../../core/errors.ts';
-import type { Explanation } from '../../presenters/reply.ts';
+import type { AccessDecision } from '../../presenters/reply.ts';
+import { verb, type CommandContext } from '../define/verb.ts';
 import { format } from '../grammar/format.ts';
 import { optional, PERSON } from '../grammar/parameters.ts';
 import { parseWithApps } from '../grammar/parse.ts';
@@ -7,14 +8,13 @@ import { authorise } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
 import { isStranger } from '../policy/rules.ts';
 import { AUDIT_REQUEST } from './audit.ts';
-import { usable } from './help.ts';
-import { verb, type CommandContext } from './verb.ts';
+import { listUsable, toUsageLine } from './help.ts';
 
 const parse = ({ grammar, engine }: CommandContext, text: string) =>
   parseWithApps(text, grammar, () => engine.knownApps());
 
 /** Whether the context's actor could run a command now. Throws CommandError for an invalid command. */
-export async function explain(context: CommandContext, text: string): Promise<Explanation> {
+export async function explain(context: CommandContext, text: string): Promise<AccessDecision> {
   const { verb: command, values } = await parse(context, text);
   try {
     const permitted = await command.prepare(context, values, format(command, values));
@@ -31,6 +31,7 @@ export async function explain(context: CommandContext, text: string): Promise<Ex
 
 export const access = verb({
   name: 'access',
+  section: 'other',
   summary: 'Check what someone may do',
   risk: 'none',
   policy: [{ name: 'access', grantedBy: 'everyone', approval: 'never' }],
@@ -45,7 +46,7 @@ export const access = verb({
       return {
         what: 'see their own access',
         because: 'everyone can',
-        run: () => ({ kind: 'access', person, mapped, roles: [...roles], may: usable(context) }),
+        run: () => ({ kind: 'access', person, mapped, roles: [...roles], may: listUsable(context).map(toUsageLine) }),
       };
     }
     // The errors below name people, hosts and apps.
@@ -72,6 +73,7 @@ export const access = verb({
 
 export const hello = verb({
   name: 'hello',
+  section: 'other',
   summary: 'Link your Slack account',
   risk: 'safe',
   policy: [{ name: 'hello', grantedBy: 'everyone', approval: 'never' }],

@@ -1,14 +1,14 @@
-import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT, TEST_SUBJECT } from '../../monitoring/alerts/state.ts';
 import type { Explanation } from '../../modules/contract/checks.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
+import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT, TEST_SUBJECT } from '../../monitoring/alerts/state.ts';
 import type { Reply } from '../../presenters/reply.ts';
+import { verb, type Permitted } from '../define/verb.ts';
 import { secondsUntil } from '../grammar/durations.ts';
 import { ALERT, optional, REASON } from '../grammar/parameters.ts';
 import type { PlanSources } from '../planning/plan.ts';
 import { authorise, type Granted, type RequestContext } from '../policy/request-context.ts';
 import { mayRun, type AccessRequest } from '../policy/rules.ts';
 import { readRequest } from './runs.ts';
-import { verb, type Permitted } from './verb.ts';
 
 /** While one of these is open, a module may be down without an alert of its own. So whoever may see any alert sees them. */
 const SHARED_SUBJECTS = [HOSTS_SUBJECT, MONITOR_SUBJECT, DATABASE_SUBJECT];
@@ -64,6 +64,7 @@ function prepareTest(context: RequestContext): Permitted {
 
 export const alerts = verb({
   name: 'alerts',
+  section: 'alerts',
   summary: 'List open alerts',
   risk: 'none',
   flags: { test: { kind: 'switch', isForPeople: true, summary: 'Open an alert that pages at once' } },
@@ -94,6 +95,7 @@ export const alerts = verb({
 
 export const ack = verb({
   name: 'ack',
+  section: 'alerts',
   summary: 'Acknowledge an alert',
   risk: 'safe',
   parameters: { alert: ALERT },
@@ -110,6 +112,7 @@ export const ack = verb({
 
 export const silence = verb({
   name: 'silence',
+  section: 'alerts',
   summary: 'Silence an alert for a while',
   risk: 'safe',
   parameters: {
@@ -143,6 +146,7 @@ export const silence = verb({
 
 export const unsilence = verb({
   name: 'unsilence',
+  section: 'alerts',
   summary: 'End a silence',
   risk: 'safe',
   parameters: { alert: ALERT },

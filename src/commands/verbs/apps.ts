@@ -1,14 +1,15 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { ReleaseRequest } from '../../modules/apps/app-steps.ts';
-import { APPS_MODULE } from '../../modules/contract/apps.ts';
+import { APPS_MODULE, nameVersion } from '../../modules/contract/apps.ts';
+import { appsMessage } from '../../presenters/app-messages.ts';
+import { offerRollback, rolloutLayout } from '../../presenters/run/release.ts';
+import { changeVerb, readVerb, wordsFor } from '../define/run-verbs.ts';
 import { BREAK_GLASS_FLAGS } from '../grammar/parameters.ts';
 import type { Flag, Parameter } from '../grammar/spec.ts';
 import { locateApp, planAppRead, planApps, planRelease } from '../planning/apps.ts';
 import type { PlannedRun } from '../planning/plan.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
 import { listRequests } from '../policy/run-rights.ts';
-import { plannedVerb, preparePlanned } from './planned-verb.ts';
-import { verb, type Permitted } from './verb.ts';
 
 const APP: Parameter = { name: 'app', kind: 'app', summary: 'an app, such as api or shop/api' };
 
@@ -17,18 +18,17 @@ const CONTAINER = {
   summary: 'one of several containers; default: the one that is named like the app',
 } as const satisfies Flag;
 
-/** `status <app>` or `logs <app>`. */
-export async function prepareAppRead(
+/** Plans `status <app>` or `logs <app>`. */
+export async function planReadOfApp(
   context: RequestContext,
   name: 'status' | 'logs',
   app: string,
-): Promise<Permitted> {
+): Promise<PlannedRun> {
   const planned = planAppRead(name, locateApp(app, await context.engine.knownApps(), false), context);
-  const what = `${name === 'status' ? 'check' : 'read the logs of'} ${app}`;
-  return preparePlanned(context, { planned, text: `${name} ${app}`, what });
+  return { ...planned, what: `${name === 'status' ? 'check' : 'read the logs of'} ${app}` };
 }
 
-/** Throws RefusedError while the apps are neither deployed nor adopted. */
+/** Plans a release, rollback or restart. Throws RefusedError while the apps are neither deployed nor adopted. */
 export async function planAppChange(
   context: RequestContext,
   app: string,
@@ -45,29 +45,35 @@ export async function planAppChange(
   });
 }
 
-export const apps = verb({
+export const apps = readVerb({
   name: 'apps',
+  section: 'inspect',
   summary: 'List the apps of all namespaces',
-  risk: 'none',
   // It shows no more than `status apps` finds.
   policy: [],
   readsAs: 'status',
   examples: ['apps'],
-  prepare: (context, _, text) => preparePlanned(context, { planned: planApps(context), text, what: 'list the apps' }),
+  plan: (_, sources) => ({ ...planApps(sources), what: 'list the apps' }),
+  words: wordsFor('list of the', 'Listing the', 'Listed the', 'List the'),
+  answer: ({ steps }) => appsMessage(steps[0]?.checks ?? []),
 });
 
-export const release = plannedVerb({
+export const release = changeVerb({
   name: 'release',
+  section: 'change',
   summary: 'Release a new version of an app',
   risk: 'disruptive',
   parameters: { app: APP, tag: { name: 'tag', kind: 'tag', summary: 'the tag of an image, such as 1.9' } },
   flags: { container: CONTAINER, ...BREAK_GLASS_FLAGS },
   examples: ['release api 1.9', 'release shop/api 1.9 --container web'],
   plan: ({ app, tag, container }, context) => planAppChange(context, app, { verb: 'release', tag, container }),
+  words: wordsFor('release of', 'Releasing', 'Released', 'Release'),
+  ...rolloutLayout({ changesImage: true, offer: offerRollback }),
 });
 
-export const rollback = plannedVerb({
+export const rollback = changeVerb({
   name: 'rollback',
+  section: 'fix',
   summary: 'Go back to the previous version of an app',
   risk: 'disruptive',
   parameters: { app: APP },
@@ -78,4 +84,7 @@ export const rollback = plannedVerb({
   },
   examples: ['rollback api', 'rollback shop/api --from 1.9'],
   plan: ({ app, container, from }, context) => planAppChange(context, app, { verb: 'rollback', container, from }),
+  words: wordsFor('rollback of', 'Rolling back', 'Rolled back', 'Roll back'),
+  infinitive: 'roll back',
+  ...rolloutLayout({ changesImage: true, describeDone: ({ to }, done) => `${done} to ${nameVersion(to)}` }),
 });

@@ -1,11 +1,11 @@
 import { CommandError } from '../../core/errors.ts';
 import type { AuditQuery } from '../../jobs/audit/search.ts';
 import type { Person } from '../../jobs/run/events.ts';
+import { verb, type CommandContext } from '../define/verb.ts';
 import { momentBefore } from '../grammar/durations.ts';
 import type { Args, Flag, Parameter } from '../grammar/spec.ts';
 import { suggestion } from '../grammar/suggest.ts';
 import { authorise } from '../policy/request-context.ts';
-import { verb, type CommandContext } from './verb.ts';
 
 /** The audit log has the runs of all modules, so a rule for some of them is not enough. */
 export const AUDIT_REQUEST = { verb: 'audit', module: '', targets: [] };
@@ -69,6 +69,7 @@ function buildQuery({ engine, modules, grammar }: CommandContext, flags: AuditAr
 
 export const audit = verb({
   name: 'audit',
+  section: 'other',
   summary: 'Show, export or verify the audit log',
   risk: 'none',
   parameters: {

@@ -11,15 +11,15 @@ import {
 import type { RunState } from '../../jobs/run/state.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { approveCommand, nameToConfirm } from '../../presenters/run/plan.ts';
+import { readCode } from '../define/start-run.ts';
+import { verb, type Permitted, type Verb } from '../define/verb.ts';
 import { CODE, optional, REASON, RUN, usageError } from '../grammar/parameters.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseSteering, authoriseVote, type RequestContext } from '../policy/request-context.ts';
 import { isSelfAllowed, needsCode } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
-import { readCode } from './planned-verb.ts';
 import { findRun, listVisible, readRequest } from './runs.ts';
-import { verb, type Permitted, type Verb } from './verb.ts';
 
 const grantedByApprovals = (name: string) => [{ name, grantedBy: 'approvals' as const, approval: 'never' as const }];
 
@@ -68,6 +68,7 @@ function requireConfirmation(
 
 export const approve: Verb = verb({
   name: 'approve',
+  section: 'runs',
   summary: 'Approve a run',
   risk: 'destructive',
   policy: grantedByApprovals('approve'),
@@ -111,6 +112,7 @@ export const approve: Verb = verb({
 
 export const reject = verb({
   name: 'reject',
+  section: 'runs',
   summary: 'Reject a run',
   risk: 'safe',
   policy: grantedByApprovals('reject'),
@@ -130,6 +132,7 @@ export const reject = verb({
 
 export const cancel = verb({
   name: 'cancel',
+  section: 'runs',
   summary: 'Stop a run before its next step',
   risk: 'safe',
   parameters: { run: RUN },
@@ -148,6 +151,7 @@ export const cancel = verb({
 
 export const resume = verb({
   name: 'resume',
+  section: 'runs',
   summary: 'Resume a paused run',
   risk: 'disruptive',
   parameters: { run: RUN },
@@ -168,6 +172,7 @@ export const resume = verb({
 
 export const abandon = verb({
   name: 'abandon',
+  section: 'runs',
   summary: 'Give up a paused run',
   risk: 'disruptive',
   parameters: { run: RUN },
@@ -186,6 +191,7 @@ export const abandon = verb({
 
 export const review = verb({
   name: 'review',
+  section: 'runs',
   summary: 'Review a break-glass run, or list those to review',
   risk: 'safe',
   readsAs: 'runs',

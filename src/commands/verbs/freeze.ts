@@ -1,12 +1,13 @@
 import { notFrozen } from '../../jobs/approvals/change-freeze.ts';
+import { verb } from '../define/verb.ts';
 import { optional, REASON } from '../grammar/parameters.ts';
-import { reportFreeze } from '../policy/watch.ts';
 import { authorise } from '../policy/request-context.ts';
+import { reportFreeze } from '../policy/watch.ts';
 import { listVisible } from './runs.ts';
-import { verb } from './verb.ts';
 
 export const freeze = verb({
   name: 'freeze',
+  section: 'hold',
   summary: 'Start a change freeze',
   risk: 'safe',
   parameters: { reason: optional(REASON) },
@@ -26,6 +27,7 @@ export const freeze = verb({
 
 export const unfreeze = verb({
   name: 'unfreeze',
+  section: 'hold',
   summary: 'End the change freeze',
   risk: 'safe',
   parameters: { reason: optional(REASON) },

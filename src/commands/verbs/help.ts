@@ -1,9 +1,9 @@
 import { listVerbs, type Module } from '../../modules/contract/module.ts';
 import type { Risk } from '../../modules/contract/plan.ts';
 import type { Reply, UsageLine } from '../../presenters/reply.ts';
+import { SECTIONS, verb, type CommandContext, type Verb } from '../define/verb.ts';
 import { ALL, formatUsage } from '../grammar/spec.ts';
 import { howToBeMapped, mayEverApprove, mayRun } from '../policy/rules.ts';
-import { verb, type CommandContext, type Verb } from './verb.ts';
 
 type HelpReply = Extract<Reply, { kind: 'help' }>;
 
@@ -14,27 +14,14 @@ const RISK_NOTES: Readonly<Record<Risk, string>> = {
   destructive: 'Destructive: data or redundancy may be lost.',
 };
 
-/** The sections of `help all`, by task. */
-const SECTIONS: Readonly<Record<string, readonly string[]>> = {
-  "See what's wrong": ['status', 'disk', 'services', 'apps', 'logs'],
-  'Handle alerts': ['alerts', 'ack', 'silence', 'unsilence'],
-  'Fix it': ['restart', 'repair', 'failover', 'reboot', 'rollback', 'restore'],
-  'Make a change': ['plan', 'deploy', 'release', 'update'],
-  'Approve and follow runs': ['runs', 'approve', 'reject', 'cancel', 'resume', 'abandon', 'review'],
-  'Back up and test': ['backup', 'validate', 'drill'],
-  'Hold changes back': ['lock', 'unlock', 'freeze', 'unfreeze'],
-  'Set up hosts and modules': ['inventory', 'enroll', 'adopt', 'migrate', 'remove'],
-};
+/** These commands come first in their section of `help all`, in this order. The others keep the order of `VERBS`. */
+const LEADING = 'status disk services apps restart repair failover reboot runs backup validate'.split(' ');
 
-const getVerb = ({ usage }: UsageLine): string => usage.split(' ', 1).join('');
-
-/** The lines in the order of `help all`, each with its section. */
-export function sortIntoSections(lines: readonly UsageLine[]): UsageLine[] {
-  const named = Object.values(SECTIONS).flat();
-  const others = lines.map(getVerb).filter((name) => !named.includes(name));
-  return Object.entries({ ...SECTIONS, Other: others }).flatMap(([section, names]) =>
-    names.flatMap((name) => lines.filter((line) => getVerb(line) === name)).map((line) => ({ ...line, section })),
-  );
+/** The commands of each section of `help all`, by the section's title. */
+export function groupBySection(verbs: readonly Verb[]): [title: string, verbs: Verb[]][] {
+  const leading = LEADING.flatMap((first) => verbs.filter(({ name }) => name === first));
+  const ordered = [...new Set([...leading, ...verbs])];
+  return Object.entries(SECTIONS).map(([key, title]) => [title, ordered.filter(({ section }) => section === key)]);
 }
 
 const needsModule = ({ parameters }: Verb): boolean =>
@@ -70,7 +57,7 @@ export function mayUse(
   });
 }
 
-/** The same, or they may use the command without arguments, which only reads. */
+/** Like `mayUse`, but also true if the person may run the command without arguments, which only reads. */
 export function mayUseOrRead(
   context: Pick<CommandContext, 'policy' | 'actor' | 'grammar' | 'modules'>,
   spec: Verb,
@@ -81,11 +68,14 @@ export function mayUseOrRead(
   return mayUse(context, spec) || (spec.readsAs !== undefined && mayRun(policy, actor, reading).isAllowed);
 }
 
-/** The commands that somebody may use on anything at all, without their flags. */
-export function usable(context: CommandContext): UsageLine[] {
-  return context.grammar.verbs
-    .filter((spec) => isOffered(spec, context.modules) && mayUseOrRead(context, spec))
-    .map((spec) => ({ usage: formatUsage({ ...spec, flags: {} }), summary: spec.summary }));
+/** The commands that somebody may use on anything at all. */
+export function listUsable(context: CommandContext): Verb[] {
+  return context.grammar.verbs.filter((spec) => isOffered(spec, context.modules) && mayUseOrRead(context, spec));
+}
+
+/** A command in a list: how to type it without its flags, and what it does. */
+export function toUsageLine(spec: Verb): UsageLine {
+  return { usage: formatUsage({ ...spec, flags: {} }), summary: spec.summary };
 }
 
 function helpOnVerb(context: CommandContext, spec: Verb): HelpReply {
@@ -119,7 +109,7 @@ function helpOnModule(context: CommandContext, module: Module): HelpReply {
   };
 }
 
-/** What people need most: first to look, then to act. Each must fit on one line of a phone. */
+/** What people need most: first to inspect, then to act. Each entry must fit on one line of a phone. */
 export const TASKS: readonly UsageLine[] = [
   { usage: 'status', summary: "See what's wrong" },
   { usage: 'alerts', summary: 'Handle alerts' },
@@ -146,13 +136,16 @@ function adaptTask(context: CommandContext, task: UsageLine): UsageLine[] {
 /** The most important commands, or all of them and the modules. */
 function overview(context: CommandContext, isWhole: boolean): HelpReply {
   const { actor, modules } = context;
-  const commands = usable(context);
-  const tasks = TASKS.filter((task) => commands.some((one) => getVerb(one) === getVerb(task)));
+  const commands = listUsable(context);
+  const tasks = TASKS.filter(({ usage }) => commands.some(({ name }) => name === usage.split(' ')[0]));
+  const all = groupBySection(commands).flatMap(([section, verbs]) =>
+    verbs.map((one) => ({ ...toUsageLine(one), section })),
+  );
   const names = modules.map(({ name, title }) => `\`${name}\` (${title})`).join(', ');
   return {
     kind: 'help',
     title: 'Commands',
-    lines: isWhole ? sortIntoSections(commands) : tasks.flatMap((task) => adaptTask(context, task)),
+    lines: isWhole ? all : tasks.flatMap((task) => adaptTask(context, task)),
     notes: [...(actor.isMapped ? [] : [howToBeMapped(actor)]), isWhole ? `Modules: ${names}.` : MORE],
   };
 }
@@ -172,6 +165,7 @@ function helpOn(topic: string, context: CommandContext): HelpReply {
 
 export const help = verb({
   name: 'help',
+  section: 'other',
   summary: 'List commands, or explain one',
   risk: 'none',
   policy: [{ name: 'help', grantedBy: 'everyone', approval: 'never' }],

@@ -1,6 +1,10 @@
 import type { Host } from '../../inventory/index.ts';
 import { lockNames } from '../../jobs/locks/names.ts';
+import type { RunState } from '../../jobs/run/state.ts';
 import type { Module } from '../../modules/contract/module.ts';
+import type { RunView } from '../../presenters/run/view.ts';
+import { wordsFor } from '../define/run-verbs.ts';
+import type { Verb } from '../define/verb.ts';
 import type { Grammar } from '../grammar/parse.ts';
 import { access, hello } from './access.ts';
 import * as alerts from './alerts.ts';
@@ -17,7 +21,6 @@ import * as runs from './runs.ts';
 import { restart, services } from './services.ts';
 import { disk, status } from './status.ts';
 import { totp } from './totp.ts';
-import type { Verb } from './verb.ts';
 
 /** Every command, in the order in which `access` shows it. */
 export const VERBS: readonly Verb[] = [
@@ -78,4 +81,20 @@ export function buildGrammar(
   const aliases = new Map(modules.flatMap((module) => module.aliases?.map((one) => [one, module.name] as const) ?? []));
   const names = { hosts, otherHosts, modules: modules.map(({ name }) => name), aliases, locks: lockNames(modules) };
   return { verbs: VERBS, help, names };
+}
+
+/**
+ * Adds the presenter of its command to a run. The log may hold runs of a command that this version lacks, which get
+ * neutral words.
+ */
+export function viewRun(state: RunState): RunView {
+  const { plan, previewOnly } = state;
+  // The policy's name for a command may include a flag, as in `reboot --hard`.
+  const [name] = plan.verb.split(' ');
+  const command = VERBS.find((one) => one.name === name);
+  const presenter = command?.presenterOf?.(plan) ?? {
+    words: wordsFor(`${name} of`, `Running ${name} on`, `Ran ${name} on`, `Run ${name} on`),
+  };
+  const isQuestion = previewOnly || command?.risk === 'none';
+  return { ...state, presenter, words: presenter.words(plan.subject), isQuestion };
 }

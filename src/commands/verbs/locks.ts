@@ -1,15 +1,15 @@
 import { CommandError, DefectError } from '../../core/errors.ts';
 import { heldBySomeoneElse } from '../../jobs/locks/locks.ts';
 import { listScopes } from '../../modules/contract/plan.ts';
+import { changeVerb, wordsFor } from '../define/run-verbs.ts';
+import { verb, type Permitted } from '../define/verb.ts';
 import { LOCK, optional, REASON } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { requestOnLock } from '../planning/lock-names.ts';
 import { planForceUnlock, type Holding } from '../planning/plan.ts';
 import { freezeNow } from '../policy/change-freeze.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
-import { preparePlanned } from './planned-verb.ts';
 import { readRequest } from './runs.ts';
-import { verb, type Permitted } from './verb.ts';
 
 const FORCE_UNLOCK = 'unlock --force';
 
@@ -54,6 +54,7 @@ async function findHoldingRun({ engine }: RequestContext, lock: string): Promise
 
 export const lock = verb({
   name: 'lock',
+  section: 'hold',
   summary: 'Block runs while you work on a module, or list locks',
   risk: 'safe',
   readsAs: 'runs',
@@ -71,8 +72,9 @@ export const lock = verb({
   },
 });
 
-export const unlock = verb({
+export const unlock = changeVerb({
   name: 'unlock',
+  section: 'hold',
   summary: 'Release a lock',
   risk: 'disruptive',
   policy: [
@@ -82,11 +84,8 @@ export const unlock = verb({
   parameters: { lock: LOCK },
   flags: { force: FORCE },
   examples: ['unlock redis', 'unlock redis --force its worker is gone'],
-  async prepare(context, { lock: name, force }, text) {
-    if (force !== undefined) {
-      const planned = planForceUnlock(FORCE_UNLOCK, name, context, await findHoldingRun(context, name));
-      return preparePlanned(context, { planned, text });
-    }
+  async plan({ lock: name, force }, context) {
+    if (force !== undefined) return planForceUnlock(FORCE_UNLOCK, name, context, await findHoldingRun(context, name));
     const { engine, actor, caller } = context;
     return {
       ...authorise(context, [requestOnLock('unlock', name, context)], `unlock ${name}`),
@@ -97,4 +96,5 @@ export const unlock = verb({
       },
     };
   },
+  words: wordsFor('unlock of', 'Unlocking', 'Unlocked', 'Unlock'),
 });

@@ -1,3 +1,14 @@
+import { BACKUP } from '../../modules/backup/index.ts';
+import { ADOPTION } from '../../presenters/run/adoption.ts';
+import { backupResult } from '../../presenters/run/backup-result.ts';
+import { checklistMessage } from '../../presenters/run/checklist-message.ts';
+import { buildChecklist } from '../../presenters/run/checklist.ts';
+import { drillReport, failoverReport } from '../../presenters/run/failover-result.ts';
+import { upToDate } from '../../presenters/run/messages.ts';
+import type { Presenter, RunView } from '../../presenters/run/view.ts';
+import { changeVerb, wordsFor } from '../define/run-verbs.ts';
+import { mayStart } from '../define/start-run.ts';
+import type { Verb } from '../define/verb.ts';
 import {
   ALL_PACKAGES,
   BREAK_GLASS_FLAGS,
@@ -15,8 +26,6 @@ import { planWithSource } from '../planning/backups.ts';
 import { planRequest } from '../planning/plan.ts';
 import { planUpdate } from '../planning/rolling.ts';
 import { authorise } from '../policy/request-context.ts';
-import { mayStart, plannedVerb } from './planned-verb.ts';
-import type { Verb } from './verb.ts';
 
 const PRUNE = {
   kind: 'switch',
@@ -35,8 +44,18 @@ const EMERGENCY = {
   summary: 'the host of a lost primary: power it off, then promote the most recent replica (postgresql)',
 } as const satisfies Flag;
 
-export const plan: Verb = plannedVerb({
+const DEPLOY: Presenter = {
+  words: wordsFor('deploy of', 'Deploying', 'Deployed', 'Deploy'),
+  unchanged: upToDate,
+  done: (run) => (run.plan.module === BACKUP ? backupResult(run) : undefined),
+};
+
+/** For a command that has done its job even if it has changed nothing. */
+const sayDone = ({ words }: RunView): string => words.done;
+
+export const plan: Verb = changeVerb({
   name: 'plan',
+  section: 'change',
   summary: 'Show what a deploy or update would change',
   risk: 'none',
   parameters: {
@@ -54,20 +73,25 @@ export const plan: Verb = plannedVerb({
     }
     return { ...planUpdate(args, sources), previewOnly: true };
   },
+  // Its runs are stored as previews of `deploy` or `update`, and are shown by the presenter of that command.
+  ...DEPLOY,
 });
 
-export const deploy = plannedVerb({
+export const deploy = changeVerb({
   name: 'deploy',
+  section: 'change',
   summary: 'Install or reconfigure a module',
   risk: 'disruptive',
   parameters: { module: MODULE_OR_ALL },
   flags: { prune: PRUNE, override: OVERRIDE, ...BREAK_GLASS_FLAGS },
   examples: ['deploy redis', 'deploy all', 'deploy redis --override NTP is being moved'],
   plan: ({ module, prune, override }, sources) => planRequest({ verb: 'deploy', module, prune, override }, sources),
+  ...DEPLOY,
 });
 
-export const repair = plannedVerb({
+export const repair = changeVerb({
   name: 'repair',
+  section: 'fix',
   summary: 'Run the repair that a failed check names',
   risk: 'destructive',
   parameters: {
@@ -77,10 +101,14 @@ export const repair = plannedVerb({
   flags: BREAK_GLASS_FLAGS,
   examples: ['repair redis', 'repair redis redis-01', 'repair postgresql old_backup'],
   plan: ({ module, target }, sources) => planRequest({ verb: 'repair', module, target }, sources),
+  words: wordsFor('repair of', 'Repairing', 'Repaired', 'Repair'),
+  unchanged: upToDate,
+  retry: (run) => ({ id: 'status', value: run.plan.module, label: 'Check again' }),
 });
 
-export const failover = plannedVerb({
+export const failover = changeVerb({
   name: 'failover',
+  section: 'fix',
   summary: 'Fail over to a replica',
   risk: 'destructive',
   parameters: { module: MODULE },
@@ -91,29 +119,69 @@ export const failover = plannedVerb({
     'failover postgresql --emergency db-master-01',
   ],
   plan: ({ module, emergency }, sources) => planRequest({ verb: 'failover', module, emergency }, sources),
+  words: wordsFor('failover of', 'Failing over', 'Failed over', 'Fail over'),
+  report: failoverReport,
 });
 
-export const drill = plannedVerb({
+export const drill = changeVerb({
   name: 'drill',
+  section: 'test',
   summary: 'Kill the primary to test failover',
   risk: 'disruptive',
   parameters: { module: MODULE },
   examples: ['drill redis'],
   plan: ({ module }, sources) => planRequest({ verb: 'drill', module }, sources),
+  words: wordsFor('failover drill of', 'Testing failover of', 'Tested failover of', 'Kill the primary of'),
+  report: drillReport,
 });
 
-export const validate = plannedVerb({
+const VALIDATION: Presenter = {
+  words: wordsFor('validation of', 'Validating', 'Validated', 'Validate'),
+  unchanged: sayDone,
+};
+
+const CHECKLIST: Presenter = {
+  ...VALIDATION,
+  checklist: buildChecklist,
+  answer: (run) => checklistMessage(buildChecklist(run)),
+};
+
+const RESTORE_TEST: Presenter = {
+  words: (what) => ({
+    noun: `restore test of ${what}`,
+    doing: `Testing the restore of ${what}`,
+    done: `Restore test of ${what} passed`,
+    start: `Test the restore of ${what}`,
+  }),
+  done: backupResult,
+};
+
+export const validate = changeVerb({
   name: 'validate',
+  section: 'test',
   summary: 'Test a module, or run the platform checklist',
   risk: 'safe',
   readsAs: 'status',
   parameters: { module: optional(MODULE), source: optional(SOURCE) },
   examples: ['validate', 'validate redis', 'validate backup postgresql'],
   plan: ({ module, source }, sources) => planWithSource({ verb: 'validate', module, source }, sources),
+  ...VALIDATION,
+  variant: ({ module }) => (module === '' ? CHECKLIST : module === BACKUP ? RESTORE_TEST : undefined),
 });
 
-export const adopt: Verb = plannedVerb({
+const UNDO_ADOPTION: Presenter = {
+  ...ADOPTION,
+  words: wordsFor(
+    'request to forget the adoption of',
+    'Forgetting the adoption of',
+    'Forgot the adoption of',
+    'Forget the adoption of',
+  ),
+};
+
+export const adopt: Verb = changeVerb({
   name: 'adopt',
+  section: 'setup',
   summary: 'Take over a service that already runs',
   risk: 'disruptive',
   parameters: { module: MODULE_OR_ALL },
@@ -128,24 +196,39 @@ export const adopt: Verb = plannedVerb({
     const managed = names.filter((_, at) => management[at] !== 'unmanaged');
     return planAdoptAll({ ...context, managed, isAllowed: (one) => mayStart(context, one) });
   },
+  words: wordsFor('adoption of', 'Adopting', 'Adopted', 'Adopt'),
+  ...ADOPTION,
+  variant: ({ steps }) => (steps.some((step) => step.kind === 'adopt' && step.isUndo) ? UNDO_ADOPTION : undefined),
 });
 
-export const migrate = plannedVerb({
+export const migrate = changeVerb({
   name: 'migrate',
+  section: 'setup',
   summary: 'Move PostgreSQL from RAFT to etcd',
   risk: 'disruptive',
   parameters: { module: MODULE },
   flags: BREAK_GLASS_FLAGS,
   examples: ['migrate postgresql'],
   plan: ({ module }, sources) => planRequest({ verb: 'migrate', module }, sources),
+  words: wordsFor('migration of', 'Migrating', 'Migrated', 'Migrate'),
+  unchanged: upToDate,
+  report: failoverReport,
 });
 
-export const remove = plannedVerb({
+export const remove = changeVerb({
   name: 'remove',
+  section: 'setup',
   summary: 'Uninstall a module',
   risk: 'destructive',
   parameters: { module: MODULE },
   flags: BREAK_GLASS_FLAGS,
   examples: ['remove redis'],
   plan: ({ module }, sources) => planRequest({ verb: 'remove', module }, sources),
+  words: wordsFor('removal of', 'Removing', 'Removed', 'Remove'),
+  unchanged: sayDone,
+  // Only an assistant's proposal can wait for approval with nothing to remove.
+  request: ({ plan: { subject }, approval }) =>
+    approval?.changes.length === 0
+      ? { lines: [[`Nothing is left of ${subject}. It would count as removed, and no longer alert.`]] }
+      : {},
 });

@@ -1,21 +1,24 @@
 import { CommandError } from '../../core/errors.ts';
 import { findHost, hostNamed } from '../../inventory/index.ts';
-import type { MonitoredEngine } from '../../monitoring/index.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
+import type { MonitoredEngine } from '../../monitoring/index.ts';
+import { appLogsMessage, failedReadMessage } from '../../presenters/app-messages.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { withoutOutput } from '../../presenters/run/output.ts';
+import { serviceLogMessage } from '../../presenters/services-message.ts';
+import { readVerb, wordsFor, type ReadPresenter } from '../define/run-verbs.ts';
+import { verb, type CommandContext, type Verb } from '../define/verb.ts';
 import { isKnownApp } from '../grammar/arguments.ts';
 import { HOST, optional, RUN, shown, usageError } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { nearest, suggestion } from '../grammar/suggest.ts';
+import type { PlannedRun } from '../planning/plan.ts';
 import { planLogs } from '../planning/services.ts';
 import { authorise, authoriseSeeing, type RequestContext } from '../policy/request-context.ts';
 import { mayRunAll, type AccessRequest } from '../policy/rules.ts';
 import { listRequests, maySeeRun } from '../policy/run-rights.ts';
-import { prepareAppRead } from './apps.ts';
-import { preparePlanned } from './planned-verb.ts';
-import { verb, type CommandContext, type Permitted, type Verb } from './verb.ts';
+import { planReadOfApp } from './apps.ts';
 
 const RECENT = 50;
 const SEARCHED = 200;
@@ -125,6 +128,7 @@ const LIMIT = { kind: 'number', summary: `how many, 1 to 50 (default: ${RUNS_SHO
 
 export const runs = verb({
   name: 'runs',
+  section: 'runs',
   summary: 'List runs, or show one',
   risk: 'none',
   parameters: { run: optional(RUN) },
@@ -145,11 +149,7 @@ export const runs = verb({
   },
 });
 
-function prepareServiceLog(
-  context: CommandContext,
-  [host = '', service = '', extra]: string[],
-  text: string,
-): Promise<Permitted> {
+function planServiceLog(context: CommandContext, [host = '', service = '', extra]: string[]): PlannedRun {
   if (service === '' || extra !== '') {
     throw new CommandError(`\`logs ${host}\` needs the name of one service.`, {
       code: 'KEYBUZZ_COMMAND_INVALID',
@@ -158,7 +158,7 @@ function prepareServiceLog(
   }
   const { alternatives } = context;
   const plan = { ...planLogs({ host, service }, context).plan, ...(alternatives && { alternatives }) };
-  return preparePlanned(context, { planned: { plan }, text, what: `read logs on ${host}` });
+  return { plan, what: `read logs on ${host}` };
 }
 
 /** Two proquints, give or take a letter. */
@@ -173,10 +173,18 @@ async function meansApp(engine: MonitoredEngine, word: string, next: string): Pr
   return false;
 }
 
-export const logs: Verb = verb({
+const words = wordsFor('read of the logs of', 'Reading the logs of', 'Read the logs of', 'Read the logs of');
+
+const APP_LOGS: ReadPresenter = {
+  words,
+  answer: appLogsMessage,
+  failure: (run) => failedReadMessage(run, 'read the logs of'),
+};
+
+export const logs: Verb = readVerb({
   name: 'logs',
+  section: 'inspect',
   summary: 'Read the log of a run, a service or an app',
-  risk: 'none',
   parameters: {
     run: { ...RUN, name: 'run|host|app', takesHost: true, takesApp: true, summary: `${RUN.summary}, a host or an app` },
     step: {
@@ -188,11 +196,11 @@ export const logs: Verb = verb({
     host: { ...HOST, kind: 'word', takesHost: true, isOptional: true },
   },
   examples: ['logs lusab-babad', 'logs lusab-babad install redis-02', 'logs redis-02 redis-sentinel', 'logs shop/api'],
-  async prepare(context, { run: id, step, host }, text) {
-    if (hostNamed(context.inventory, id) !== undefined) return prepareServiceLog(context, [id, step, host], text);
+  async plan({ run: id, step, host }, context) {
+    if (hostNamed(context.inventory, id) !== undefined) return planServiceLog(context, [id, step, host]);
     const { engine } = context;
     authorise(context, [readRequest('logs')], 'read logs');
-    if (await meansApp(engine, id, step)) return prepareAppRead(context, 'logs', id);
+    if (await meansApp(engine, id, step)) return planReadOfApp(context, 'logs', id);
     const state = await findRun(context, id);
     return {
       ...authorise(context, listRequests(state, 'logs'), `read the output of run ${state.runId}`),
@@ -202,4 +210,8 @@ export const logs: Verb = verb({
       },
     };
   },
+  words,
+  answer: serviceLogMessage,
+  failure: serviceLogMessage,
+  variant: ({ app }) => app && APP_LOGS,
 });

@@ -1,25 +1,47 @@
 import { hostNamed } from '../../inventory/index.ts';
+import { isRolling } from '../../modules/contract/plan.ts';
+import { moduleAnswer } from '../../presenters/answer-message.ts';
+import { rollingReport } from '../../presenters/run/messages.ts';
+import { rolloutLayout } from '../../presenters/run/release.ts';
+import { scriptResults } from '../../presenters/run/results.ts';
+import type { Presenter } from '../../presenters/run/view.ts';
+import { changeVerb, readVerb, wordsFor } from '../define/run-verbs.ts';
+import type { Verb } from '../define/verb.ts';
 import { BREAK_GLASS_FLAGS, HOST, optional, shown, usageError } from '../grammar/parameters.ts';
 import { planRollingRestart } from '../planning/rolling.ts';
 import { planRestart, planServices } from '../planning/services.ts';
 import { planAppChange } from './apps.ts';
-import { plannedVerb, preparePlanned } from './planned-verb.ts';
-import { verb, type Verb } from './verb.ts';
 
-export const services = verb({
+export const services = readVerb({
   name: 'services',
+  section: 'inspect',
   summary: 'List what runs on a host, or on all',
-  risk: 'none',
   parameters: { host: optional(HOST) },
   examples: ['services', 'services redis-02'],
-  prepare(context, { host }, text) {
-    const what = `list the services of ${host || 'all hosts'}`;
-    return preparePlanned(context, { planned: planServices(host, context), text, what });
-  },
+  plan: ({ host }, sources) => ({
+    ...planServices(host, sources),
+    what: `list the services of ${host || 'all hosts'}`,
+  }),
+  answer: moduleAnswer,
 });
 
-export const restart: Verb = plannedVerb({
+const RESTART: Presenter = {
+  words: wordsFor('restart of', 'Restarting', 'Restarted', 'Restart'),
+  // What was wrong on the host before is not the restart's fault. If anything gets worse, the run is paused.
+  results: scriptResults,
+};
+
+const APP_RESTART: Presenter = { ...RESTART, ...rolloutLayout({ changesImage: false }) };
+
+const ROLLING_RESTART: Presenter = {
+  ...RESTART,
+  report: (run) =>
+    rollingReport(run, { nothingToDo: 'Nothing to restart', done: (hosts) => `${run.words.done} on ${hosts}` }),
+};
+
+export const restart: Verb = changeVerb({
   name: 'restart',
+  section: 'fix',
   summary: 'Restart a service, an app or a whole module',
   risk: 'disruptive',
   parameters: {
@@ -50,4 +72,6 @@ export const restart: Verb = plannedVerb({
     const fix = `Name the host of ${service}, or type \`restart ${target}\` for all nodes.`;
     throw usageError(`${target} is a module, not a host.`, restart, fix);
   },
+  ...RESTART,
+  variant: (plan) => (plan.app === undefined ? (isRolling(plan) ? ROLLING_RESTART : undefined) : APP_RESTART),
 });

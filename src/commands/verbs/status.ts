@@ -1,15 +1,22 @@
 import { hostNamed } from '../../inventory/index.ts';
 import { listCheckedHosts, hostsOfModule, type Module } from '../../modules/contract/module.ts';
+import { moduleAnswer, moduleChecks } from '../../presenters/answer-message.ts';
+import { appMessage } from '../../presenters/app-messages.ts';
+import { diskMessage } from '../../presenters/disk-message.ts';
+import { hostMessage } from '../../presenters/host-message.ts';
 import { summarizePlatform } from '../../presenters/platform.ts';
+import { findDiskResult, listHostResults } from '../../presenters/run/host-checks.ts';
+import { scriptResults } from '../../presenters/run/results.ts';
+import { CHECK_WORDS, readVerb, type ReadPresenter } from '../define/run-verbs.ts';
+import { mayStart } from '../define/start-run.ts';
+import type { Permitted } from '../define/verb.ts';
 import { HOST, MODULE, optional, SOURCE } from '../grammar/parameters.ts';
 import { planWithSource } from '../planning/backups.ts';
 import { planDisk, planHostStatus } from '../planning/host-status.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
 import { mayRun, type AccessRequest, type Actor } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
-import { prepareAppRead } from './apps.ts';
-import { mayStart, preparePlanned } from './planned-verb.ts';
-import { verb, type Permitted } from './verb.ts';
+import { planReadOfApp } from './apps.ts';
 
 /** A `status` request for each module whose state the actor may see. */
 export function statusRequests(
@@ -44,10 +51,19 @@ function preparePlatform(context: RequestContext): Permitted {
   };
 }
 
-export const status = verb({
+const HOST_STATUS: ReadPresenter = { words: CHECK_WORDS, answer: hostMessage, results: listHostResults };
+
+const APP_STATUS: ReadPresenter = {
+  words: CHECK_WORDS,
+  answer: appMessage,
+  failure: appMessage,
+  results: scriptResults,
+};
+
+export const status = readVerb({
   name: 'status',
+  section: 'inspect',
   summary: 'Check a module, host or app, or the platform',
-  risk: 'none',
   parameters: {
     module: optional({
       ...MODULE,
@@ -59,27 +75,35 @@ export const status = verb({
     source: optional(SOURCE),
   },
   examples: ['status', 'status redis', 'status redis-01', 'status backup', 'status shop/api'],
-  prepare(context, { module, source }, text) {
+  plan({ module, source }, context) {
     if (module === '') return preparePlatform(context);
     const isModule = source !== '' || context.modules.some(({ name }) => name === module);
     const isApp = !isModule && hostNamed(context.inventory, module) === undefined;
-    if (isApp) return prepareAppRead(context, 'status', module);
+    if (isApp) return planReadOfApp(context, 'status', module);
     const planned = isModule
       ? planWithSource({ verb: 'status', module, source }, context)
       : planHostStatus(module, context, (plan) => mayStart(context, plan));
-    return preparePlanned(context, { planned, text, what: `check ${module}` });
+    return { ...planned, what: `check ${module}` };
   },
+  answer: moduleAnswer,
+  allChecks: moduleChecks,
+  variant: ({ app, membership }) => (app === undefined ? membership && HOST_STATUS : APP_STATUS),
 });
 
-export const disk = verb({
+export const disk = readVerb({
   name: 'disk',
+  section: 'inspect',
   summary: 'List the fullest disks',
-  risk: 'none',
   // It shows no more than `status base` finds.
   policy: [],
   readsAs: 'status',
   parameters: { host: optional(HOST) },
   examples: ['disk', 'disk minio-02'],
-  prepare: (context, { host }, text) =>
-    preparePlanned(context, { planned: planDisk(host), text, what: `check the disks of ${host || 'all hosts'}` }),
+  plan: ({ host }) => ({ ...planDisk(host), what: `check the disks of ${host || 'all hosts'}` }),
+  words: () => CHECK_WORDS('the disks'),
+  answer: diskMessage,
+  results(run) {
+    const result = findDiskResult(run);
+    return result && [result];
+  },
 });

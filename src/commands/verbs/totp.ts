@@ -1,13 +1,14 @@
 import { RefusedError } from '../../core/errors.ts';
+import { readCode } from '../define/start-run.ts';
+import { verb, type Verb } from '../define/verb.ts';
 import { CODE, usageError } from '../grammar/parameters.ts';
 import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseTotpReset } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
-import { readCode } from './planned-verb.ts';
-import { verb, type Verb } from './verb.ts';
 
 export const totp: Verb = verb({
   name: 'totp',
+  section: 'other',
   summary: 'Set up one-time codes, or reset lost ones',
   risk: 'safe',
   parameters: {

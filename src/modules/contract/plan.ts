@@ -257,8 +257,6 @@ export const Plan = z.object({
   isRefusable: z.boolean().optional(),
   /** It installs software, so credentials that are missing may be generated, except for adopted modules. */
   isInstallation: z.boolean().optional(),
-  /** Its result is only what its own scripts measure; the checks of modules just guard it. */
-  isJudgedByScripts: z.boolean().optional(),
   /** All rights to a run follow from these: see commands/planning/scopes.ts. Left out: one for each stage. */
   scopes: z.array(Scope).optional(),
   /** It repairs this host or slot; empty: whatever a check names. */

@@ -1,10 +1,12 @@
 import { findCausal, type CheckResult, type CheckSpec, type NamedRepair } from './checks.ts';
 import type { Module } from './module.ts';
 
-/** What to do about failed checks. Both are left out when KeyBuzz knows nothing that would help. */
+/** What to do about failed checks. It is empty when KeyBuzz knows nothing that would help. */
 export interface Remedy {
   /** A command whose plan addresses the cause, or `services <host>`, which leads to logs and restart. */
   command?: string;
+  /** What `command` leads to. */
+  kind?: 'named-repair' | 'configuration' | 'service-restart';
   /** What a person has to do, in sentences. */
   fix?: string;
 }
@@ -41,7 +43,7 @@ export function findRemedy(
   const causal = [findCausal(failed) ?? [], failed.filter(({ cause }) => cause !== undefined)].flat();
   const { repair, fix } = [...causal, ...(failed.length > 0 ? failed : results)].find(hasAdvice) ?? {};
   const advice = fix === undefined ? {} : { fix };
-  if (repair !== undefined) return { ...advice, command: formatRepair(name, repair) };
+  if (repair !== undefined) return { ...advice, kind: 'named-repair', command: formatRepair(name, repair) };
 
   // Beside an unreachable host, a service that doesn't respond may only be waiting for it.
   const stopped = failed
@@ -53,8 +55,8 @@ export function findRemedy(
       !lacksHost(failed) &&
       failed.some(({ check }) => check === adoption?.repair?.check)
     : 'deploy' in operations && needsDeploy(checks, failed);
-  if (helpsToDeploy) return { ...advice, command: `deploy ${name}` };
-  return stopped === undefined ? advice : { ...advice, command: `services ${stopped.host}` };
+  if (helpsToDeploy) return { ...advice, kind: 'configuration', command: `deploy ${name}` };
+  return stopped === undefined ? advice : { ...advice, kind: 'service-restart', command: `services ${stopped.host}` };
 }
 
 /** What to do about one result of a module that is about to be adopted, in sentences; empty if it did not fail, or nothing is known. */
@@ -71,6 +73,6 @@ export function adviseBeforeAdoption(
 
 /** What to do before a command that these results have stopped, if they name a repair or a fix. */
 export function adviseOn(module: Module, results: readonly CheckResult[]): string | undefined {
-  const { command, fix } = findRemedy(module, results);
-  return command?.startsWith('repair ') === true ? `Type \`${command}\` first.` : fix;
+  const { kind, command, fix } = findRemedy(module, results);
+  return kind === 'named-repair' ? `Type \`${command}\` first.` : fix;
 }

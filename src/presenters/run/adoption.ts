@@ -10,7 +10,8 @@ import { findModule } from '../../modules/index.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, code, quoted, say, type Text } from '../message/rich-text.ts';
 import { listFindings } from './health.ts';
-import { chooseWords } from './words.ts';
+import { changeParts } from './plan.ts';
+import type { Presenter, RunView } from './view.ts';
 
 function listAdopted(state: RunState): string[] {
   return mainSteps(state).flatMap(({ step }) => (step.kind === 'adopt' ? step.module : []));
@@ -25,15 +26,15 @@ function listProblems({ plan, steps }: RunState, module: Module): string[] {
   ]);
 }
 
-/** What is wrong with the services that a run adopts; nothing for other runs. */
-export function adoptionFindings(state: RunState): Part[] {
-  const modules = state.plan.verb === 'adopt' ? listAdopted(state).flatMap((name) => findModule(name) ?? []) : [];
+/** What is wrong with the services that a run adopts. */
+function adoptionFindings(state: RunState): Part[] {
+  const modules = listAdopted(state).flatMap((name) => findModule(name) ?? []);
   const lines = modules.flatMap((module) => listProblems(state, module)).map(quoted);
   return lines.length === 0 ? [] : paragraph([bold('What is wrong'), " · adopting doesn't fix it"], ...lines);
 }
 
-/** Says what the changes of an adoption are, since "22 changes" reads like a deploy. Nothing for other runs. */
-export function adoptionScope({ plan }: RunState): Part[] {
+/** Says what the changes of an adoption are, since "22 changes" reads like a deploy. */
+function adoptionScope({ plan }: RunState): Part[] {
   if (!plan.steps.some((step) => step.kind === 'adopt' && !step.isUndo)) return [];
   return paragraph(['KeyBuzz only records what it has found. No service is changed or restarted.']);
 }
@@ -53,16 +54,16 @@ function splitModules(state: RunState): { adopted: string[]; remaining: string[]
   return { adopted: list(true), remaining: list(false) };
 }
 
-const adoptsAll = ({ plan }: RunState): boolean => plan.verb === 'adopt' && plan.module === '';
+const adoptsAll = ({ plan }: RunState): boolean => plan.module === '';
 
 /** For those who approve `adopt all`: what it has found, and not adopted yet. */
-export function adoptionFacts(state: RunState): Fact[] {
+function adoptionFacts(state: RunState): Fact[] {
   return adoptsAll(state) ? [{ label: 'Modules', value: [splitModules(state).remaining.join(', ')] }] : [];
 }
 
-/** How far an `adopt all` has come; empty before its first change, and for other runs. */
-export function describeAdoptionProgress(state: RunState): string {
-  if (!adoptsAll(state) || !hasTouched(state)) return '';
+/** How far an `adopt all` has come. Undefined before its first change, and for a single module. */
+function describeAdoptionProgress(state: RunState): string | undefined {
+  if (!adoptsAll(state) || !hasTouched(state)) return undefined;
   const { adopted, remaining } = splitModules(state);
   return `Adopted: ${adopted.join(', ') || 'none'}. Not adopted: ${remaining.join(', ') || 'none'}.`;
 }
@@ -82,9 +83,9 @@ function adviseAfterAdoption({ plan, steps }: RunState, module: string): Text[] 
 }
 
 /** How a successful `adopt` ended, and what to do next. */
-export function adoptionResult(state: RunState): Message {
+function adoptionResult(state: RunView): Message {
   const modules = listAdopted(state);
-  const { done } = chooseWords({ plan: { ...state.plan, subject: modules.join(', ') } });
+  const { done } = state.presenter.words(modules.join(', '));
   const lines = modules.flatMap((module) => adviseAfterAdoption(state, module));
   return {
     mark: lines.length > 0 || hasMissedModule(state) ? 'degraded' : 'healthy',
@@ -93,3 +94,13 @@ export function adoptionResult(state: RunState): Message {
     parts: leftOutModules(state),
   };
 }
+
+/** The layout of `adopt`. */
+export const ADOPTION: Omit<Presenter, 'words'> = {
+  planParts: (run) => [...adoptionScope(run), ...leftOutModules(run), ...adoptionFindings(run), ...changeParts(run)],
+  request: (run) => ({ facts: adoptionFacts(run) }),
+  progress: describeAdoptionProgress,
+  // The plan already names the modules that don't run.
+  hidesStep: ({ isAbsent }) => isAbsent === true,
+  done: adoptionResult,
+};

@@ -1,9 +1,8 @@
-import { count } from '../../core/text.ts';
+import { capitalise, count } from '../../core/text.ts';
 import type { Change } from '../../jobs/run/events.ts';
 import { isUnreplicated } from '../../jobs/run/preview.ts';
 import { BOT_ITSELF } from '../../modules/contract/plan.ts';
 import { code, join, say, type Text } from '../message/rich-text.ts';
-import { capitalise } from './words.ts';
 
 /** Values by key; keys in the order of their first value. */
 export function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Map<string, T[]> {

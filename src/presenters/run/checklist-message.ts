@@ -1,6 +1,5 @@
 import type { Answer } from '../../modules/contract/checks.ts';
-import type { RunState } from '../../jobs/run/state.ts';
-import { blockedSentence, buildChecklist, NOT_DEPLOYED } from './checklist.ts';
+import { blockedSentence, NOT_DEPLOYED, type Checklist } from './checklist.ts';
 import { paragraph, type Message } from '../message/message.ts';
 import { bold, mark, say, type Mark, type Text } from '../message/rich-text.ts';
 
@@ -12,10 +11,8 @@ export const ANSWER_MARKS: Readonly<Record<Answer, Mark>> = {
   pass: 'healthy',
 };
 
-/** The platform's checklist of a `validate` run, section by section; undefined for other runs. */
-export function checklistMessage(state: RunState): Message | undefined {
-  const checklist = buildChecklist(state);
-  if (checklist === undefined) return undefined;
+/** The platform's checklist, section by section. */
+export function checklistMessage(checklist: Checklist): Message {
   const { lines, passing, isComplete } = checklist;
   const sections = [...new Set(lines.map(({ section }) => section))].map((name): Text[] => {
     const rows = lines.filter(({ section }) => section === name);

@@ -127,9 +127,8 @@ function findLines(state: RunState, modules: readonly Module[]): FoundLine[] {
   return Object.keys(CHECKLIST_SECTIONS).flatMap((section) => lines.filter((line) => line.section === section));
 }
 
-/** The checklist of a `validate` run so far; undefined for any other run. */
-export function buildChecklist(state: RunState, modules: readonly Module[] = MODULES): Checklist | undefined {
-  if (state.plan.verb !== 'validate' || state.plan.module !== '') return undefined;
+/** The checklist of a `validate` run so far. */
+export function buildChecklist(state: RunState, modules: readonly Module[] = MODULES): Checklist {
   const lines = findLines(state, modules).map(({ section, title, found }): ChecklistLine => {
     const at = found.flatMap((one) => one.at ?? []).sort()[0];
     return {

@@ -1,7 +1,7 @@
 import { count, formatDuration } from '../../core/text.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
-import type { RunState, StepState } from '../../jobs/run/state.ts';
+import type { StepState } from '../../jobs/run/state.ts';
 import { listTurns, type Turn } from '../../jobs/run/turns.ts';
 import { isRolling } from '../../modules/contract/plan.ts';
 import { paragraph, type Message } from '../message/message.ts';
@@ -11,6 +11,7 @@ import { planMessage } from './plan.ts';
 import { runMessage } from './messages.ts';
 import { STATUS_WORDS } from './progress.ts';
 import { TURN_WORDS } from './rolling.ts';
+import type { RunView } from './view.ts';
 
 function stepRow(step: StepState): Text[] {
   const { title, status, startedAt = '', endedAt = '', hosts } = step;
@@ -47,16 +48,17 @@ function eventRow({ seq, at, body }: RunEvent): Text[] {
 }
 
 /** Everything about a run: where it stands, its plan or steps, and its log. */
-export function runDetails(state: RunState, events: readonly RunEvent[]): Message {
+export function runDetails(state: RunView, events: readonly RunEvent[]): Message {
   const plan = hasTouched(state) || state.preview === undefined ? [] : (planMessage(state).parts ?? []);
   const shown = events.filter(({ body }) => body.type !== 'host.progress');
+  const checklist = state.presenter.checklist?.(state);
   const message = runMessage(state);
   return {
     ...message,
     parts: [
       ...(message.parts ?? []),
       ...plan,
-      ...(checklistMessage(state)?.parts ?? []),
+      ...((checklist && checklistMessage(checklist).parts) ?? []),
       isRolling(state.plan)
         ? { kind: 'table', columns: ['HOST', 'STATUS', ''], rows: listTurns(state).map(turnRow) }
         : { kind: 'table', columns: ['STEP', 'STATUS', 'TIME', ''], rows: state.steps.map(stepRow) },

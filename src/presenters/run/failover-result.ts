@@ -1,11 +1,13 @@
-import type { CheckResult } from '../../modules/contract/checks.ts';
+import { isPassing, type CheckResult } from '../../modules/contract/checks.ts';
 import { mainSteps, measured, plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import { formatDuration, listNames } from '../../core/text.ts';
-import { paragraph, type Fact, type Message } from '../message/message.ts';
+import { listNames } from '../../core/text.ts';
+import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, say, type Text } from '../message/rich-text.ts';
-import { chooseWords } from './words.ts';
-import { describePassed, newestOfRun } from './results.ts';
+import type { Report, RunView } from './view.ts';
+import { doneMessage } from './messages.ts';
+import { describeLeftovers, describeLosses, formatValue } from './restart-result.ts';
+import { describePassed, newestOfRun, worstOfRun } from './results.ts';
 
 /** What a module's write probe measures, and how people call it. */
 const MEASURES: Readonly<Record<string, string>> = {
@@ -13,21 +15,6 @@ const MEASURES: Readonly<Record<string, string>> = {
   'lost-writes': 'Lost writes',
   'two-primaries': 'Two primaries at once',
 };
-
-/** "1.1 s" of `1.08s`; a count as it is. */
-export function formatValue({ check, answer, value }: CheckResult): string {
-  if (answer === 'unknown') return 'Unknown';
-  if (check === 'two-primaries' && answer === 'pass') return 'Never';
-  return value.endsWith('s') ? formatDuration(Number.parseFloat(value) * 1000) : value;
-}
-
-/** "none lost" or "3 lost", by the check `lost-writes`. */
-export function describeLosses(lost: CheckResult | undefined): string {
-  if (lost === undefined || lost.answer === 'unknown') return 'losses unknown';
-  // The value only counts the writes that were replicated.
-  if (lost.answer === 'warn') return 'some lost before they were replicated';
-  return lost.answer === 'pass' ? 'none lost' : `${lost.value} lost`;
-}
 
 /** The longest acceptable outage in seconds, as the step that measured it was told. */
 function findOutageTarget(state: RunState): string | undefined {
@@ -58,47 +45,66 @@ function listEndpoints({ steps }: RunState): string[] {
   return [...new Set(names)].map((fact) => fact.slice('outage-'.length));
 }
 
-/** A line for test data that the write probe could not remove. */
-export function describeLeftovers({ steps }: RunState): Text[] {
-  const errors = steps.flatMap(({ hosts }) => hosts.flatMap(({ facts }) => facts.left ?? []));
-  return errors.map((error) => [`Could not remove the test data: ${error}`]);
+/** The hosts between which the primary has moved. `from` is empty and `to` is undefined if they are unknown. */
+interface Move {
+  from: string;
+  to: string | undefined;
 }
 
-/**
- * The result of a failover or drill: the claim, then its proof by test writes. Undefined for runs that measured nothing.
- */
-export function measuredResult(state: RunState): Message | undefined {
+/** What a command claims about a move. `short` begins the notification. */
+type Claim = (move: Move) => { title: string; short: string; lines?: Text[] };
+
+/** The report of a successful run whose outage was measured: the claim, then its proof by test writes. */
+function measuredReport(state: RunView, claim: Claim): Report | undefined {
   const found = measured(mainSteps(state).map(({ progress }) => progress)).filter(({ check }) => check in MEASURES);
   const outage = found.find(({ check }) => check === 'outage');
-  if (outage === undefined) return undefined;
+  if (outage === undefined || state.ending?.ending !== 'ok') return undefined;
   const results = newestOfRun(state);
   const facts = found.map((result) => toFact(state, result));
   if (results.length > 0) {
     facts.push({ label: 'Health now', value: [describePassed(results)] });
   }
-  const { done } = chooseWords(state);
-  const { module, verb } = state.plan;
-  const lost = found.find(({ check }) => check === 'lost-writes');
-  const primary = results.find(({ check }) => check === 'one-primary');
-  const [from, to] = [hostOfSwitch(state), primary?.value];
   const endpoints = listEndpoints(state);
-  const isDrill = verb === 'drill';
+  const parts: Part[] = [
+    { kind: 'facts', facts },
+    ...paragraph(...describeLeftovers(state)),
+    ...(endpoints.length === 0
+      ? []
+      : [{ kind: 'note', text: [`Measured with test writes through ${listNames(endpoints)}`] } as const]),
+  ];
+  const lost = found.find(({ check }) => check === 'lost-writes');
   const isSlow = outage.answer !== 'pass';
+  const isClean = !isSlow && lost?.answer === 'pass';
+  // A quick failover without losses may still leave the module unhealthy.
+  if (isClean && !isPassing(worstOfRun(state))) {
+    const summary = doneMessage(state);
+    return { summary, result: { ...summary, parts } };
+  }
+  const to = results.find(({ check }) => check === 'one-primary')?.value;
+  const { title, short, ...details } = claim({ from: hostOfSwitch(state), to });
   const without = `${formatValue(outage)} without writes`;
-  const passedTitle = isDrill
-    ? `Drill passed: ${module} survived the loss of ${from || 'a node'}`
-    : `${done}${from === '' || to === undefined ? '' : `: ${from} → ${to}`}`;
-  return {
-    mark: isSlow || lost?.answer !== 'pass' ? 'degraded' : 'healthy',
-    title: isSlow ? say`${bold(`${done}, but slowly`)}: ${without}` : [bold(passedTitle)],
-    notification: [`${done}${isDrill || to === undefined ? '' : ` to ${to}`}: ${without}, ${describeLosses(lost)}`],
-    ...(isDrill && from !== '' ? { lines: [[`${from} is back${primary === undefined ? '' : ' as a replica'}`]] } : {}),
-    parts: [
-      { kind: 'facts', facts },
-      ...paragraph(...describeLeftovers(state)),
-      ...(endpoints.length === 0
-        ? []
-        : [{ kind: 'note', text: [`Measured with test writes through ${listNames(endpoints)}`] } as const]),
-    ],
+  const summary: Message = {
+    mark: isClean ? 'healthy' : 'degraded',
+    title: isSlow ? say`${bold(`${state.words.done}, but slowly`)}: ${without}` : [bold(title)],
   };
+  const notification = [`${short}: ${without}, ${describeLosses(lost)}`];
+  return { summary, result: { ...summary, notification, ...details, parts } };
+}
+
+/** The report of a run that has moved the primary on purpose. */
+export function failoverReport(state: RunView): Report | undefined {
+  const { done } = state.words;
+  return measuredReport(state, ({ from, to }) => ({
+    title: from === '' || to === undefined ? done : `${done}: ${from} → ${to}`,
+    short: to === undefined ? done : `${done} to ${to}`,
+  }));
+}
+
+/** The report of a run that has killed a node and brought it back. */
+export function drillReport(state: RunView): Report | undefined {
+  return measuredReport(state, ({ from, to }) => ({
+    title: `Drill passed: ${state.plan.module} survived the loss of ${from || 'a node'}`,
+    short: state.words.done,
+    ...(from !== '' && { lines: [[`${from} is back${to === undefined ? '' : ' as a replica'}`]] }),
+  }));
 }

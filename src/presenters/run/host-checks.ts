@@ -50,12 +50,7 @@ export function findDiskResult(state: RunSteps): CheckResult | undefined {
   return findChecked(state, 'base')?.checks.find(({ vitals }) => vitals !== undefined);
 }
 
-/** The results that decide the verdict of `status <host>` or `disk`; undefined for other runs. */
-export function listHostResults(state: RunSteps): CheckResult[] | undefined {
-  if (state.plan.verb === 'disk') {
-    const disk = findDiskResult(state);
-    return disk && [disk];
-  }
-  if (state.plan.membership === undefined) return undefined;
+/** The results that decide the verdict of `status <host>`. */
+export function listHostResults(state: RunSteps): CheckResult[] {
   return [...listOwnResults(state), ...listServed(state).flatMap(({ step }) => (step.isAbsent ? [] : step.checks))];
 }

@@ -3,6 +3,7 @@ import type { Change } from '../../jobs/run/events.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, say, type Text } from '../message/rich-text.ts';
+import type { Presenter } from './view.ts';
 
 const USER_FILE = code('~/.ssh/known_hosts');
 const COMPARE = code('ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub');
@@ -29,7 +30,7 @@ function leftOutParts({ preview }: RunState): Part[] {
 }
 
 /** The plan of `enroll`: every fingerprint in full, then the hosts that are left out. */
-export function hostKeyParts(state: RunState): Part[] {
+function hostKeyParts(state: RunState): Part[] {
   const groups = Object.entries(HEADINGS).flatMap(([kind, heading]): Part[] => {
     // Without the usual type, a row fits in 80 columns.
     const rows = changesOfKind(state, kind).map(({ host, detail }) => [
@@ -42,15 +43,16 @@ export function hostKeyParts(state: RunState): Part[] {
 }
 
 /** A warning for approvers who don't open the plan; nothing when no key differs. */
-export function conflictLines(state: RunState): Text[] {
+function conflictLines(state: RunState): Text[] {
   const hosts = changesOfKind(state, CONFLICTING).map(({ host }) => host);
   return hosts.length === 0
     ? []
     : [say`${WARNING} The worker's ${USER_FILE} has a different key for ${listNames(hosts)}.`];
 }
 
-/** The result of `enroll all`. */
-export function enrolledMessage({ steps, preview }: RunState): Message {
+/** The result of `enroll all`. Undefined for a single host. */
+function enrolledMessage({ plan, steps, preview }: RunState): Message | undefined {
+  if (!plan.steps.some((step) => step.kind === 'enroll' && step.onlyNew)) return undefined;
   const enrolled = steps.flatMap(({ hosts }) => hosts).filter(({ status }) => status === 'ok').length;
   const title = bold(`Enrolled ${count(enrolled, 'host')}`);
   const leftOut = preview?.leftOut ?? [];
@@ -63,3 +65,10 @@ export function enrolledMessage({ steps, preview }: RunState): Message {
     actions: [{ id: 'retry', value: 'enroll all', label: 'Try again' }],
   };
 }
+
+/** The layout of `enroll`. */
+export const HOST_KEYS: Omit<Presenter, 'words'> = {
+  planParts: hostKeyParts,
+  request: (run) => ({ lines: conflictLines(run) }),
+  done: enrolledMessage,
+};

@@ -1,4 +1,4 @@
-import { formatDuration, listNames, withoutFullStop } from '../../core/text.ts';
+import { capitalise, formatDuration, listNames, withoutFullStop } from '../../core/text.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { firstProblem } from './health.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
@@ -8,25 +8,36 @@ import { listTurns } from '../../jobs/run/turns.ts';
 import { findModule } from '../../modules/index.ts';
 import { findCausal, isPassing } from '../../modules/contract/checks.ts';
 import { needsDeploy } from '../../modules/contract/remedy.ts';
-import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
+import { hasSeveralStages, isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
 import { ENROLL_ALL, type Action } from '../message/actions.ts';
-import { adoptionResult, describeAdoptionProgress, leftOutModules } from './adoption.ts';
-import { backupResult, describeBackups } from './backup-result.ts';
-import { releaseResult } from './release.ts';
+import { leftOutModules } from './adoption.ts';
 import { remedyActions } from './remedy-actions.ts';
 import { changeCount } from './changes.ts';
-import { measuredResult } from './failover-result.ts';
-import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { addressee, bold, code, join, person, quoted, say, time, type Text } from '../message/rich-text.ts';
-import { cleanupLines, hostProgress, runningDetail, stepDetail, whatIsDone, workMs } from './progress.ts';
-import { capitalise, tooFewApprovals, chooseWords, upToDate } from './words.ts';
+import {
+  cleanupLines,
+  hostProgress,
+  runningDetail,
+  stepDetail,
+  tooFewApprovals,
+  whatIsDone,
+  workMs,
+} from './progress.ts';
+import type { Report, RunView } from './view.ts';
 import { describeOutages, describeUnreplicated, findWriteProblem } from './restart-result.ts';
-import { describePause, describeProgress, describeWork, leftOutParts, rollingResult } from './rolling.ts';
+import {
+  describePause,
+  describeProgress,
+  describeWork,
+  leftOutParts,
+  rollingResult,
+  type RollingWords,
+} from './rolling.ts';
 import { newestOfRun, worstOfRun } from './results.ts';
 
 /** "Requested by Olga · approved by Marc · `gomaz-zihos`". */
-function footer(state: RunState): Part {
+export function footer(state: RunState): Part {
   const { approval, breakGlass, person: requester, runId } = state;
   const approvers =
     approval?.decision === 'approved' ? approval.given.map(({ person: who }): Text => [person(who)]) : [];
@@ -56,15 +67,15 @@ export function describeCancel(state: RunState): string {
   ].join(' ');
 }
 
-function cancelAction(state: RunState): Action[] {
+function cancelAction(state: RunView): Action[] {
   if (state.cancel !== undefined || !state.plan.steps.some(isChange)) return [];
-  const confirm = { question: `Cancel ${chooseWords(state).noun}?`, text: describeCancel(state), yes: 'Cancel run' };
+  const confirm = { question: `Cancel ${state.words.noun}?`, text: describeCancel(state), yes: 'Cancel run' };
   return [{ id: 'cancel', value: state.runId, label: 'Cancel run', confirm }];
 }
 
 /** The run's message while it works or waits. */
-function workingMessage(state: RunState): Message {
-  const words = chooseWords(state);
+function workingMessage(state: RunView): Message {
+  const { words } = state;
   const common = { parts: [footer(state)], actions: cancelAction(state) };
   switch (state.status) {
     case 'waiting-approval':
@@ -113,7 +124,7 @@ function workingMessage(state: RunState): Message {
 }
 
 /** The cause, or else the first failed check, as a sentence: "HAProxy does not route to the primary". */
-function unhealthyBecause(state: RunState): string {
+function unhealthyBecause(state: RunView): string {
   const results = newestOfRun(state);
   const bad = results.find(({ answer }) => answer === 'fail') ?? results.find(({ answer }) => answer === 'unknown');
   if (bad === undefined) return '';
@@ -142,24 +153,27 @@ function describeKeptData({ steps }: RunState): Text[] {
   return places.length === 0 ? [] : [...places, ['Delete it when you no longer need it.']];
 }
 
-/** What came of a run that did all of its steps. */
-function doneTitle(state: RunState): Message {
-  const words = chooseWords(state);
+/** The title for a command that brings its subject into a desired state, and has found it in that state. */
+export function upToDate({ plan }: RunState): string {
+  return `${hasSeveralStages(plan) ? 'Everything' : plan.subject} is up to date`;
+}
+
+function describeUnchanged(state: RunView): string {
+  return state.presenter.unchanged?.(state) ?? `${capitalise(state.words.noun)} changed nothing`;
+}
+
+/** The common message of a run that has done all of its steps. `details` are further lines below its title. */
+export function doneMessage(state: RunView, details: readonly Text[] = []): Message {
+  const { words } = state;
   const changes = state.steps.flatMap((step) => step.hosts.flatMap((host) => host.changes));
   const worst = worstOfRun(state);
-  const isHealthy = isPassing(worst);
-  const measured = measuredResult(state);
-  if (measured !== undefined && (isHealthy || measured.mark === 'degraded')) {
-    const { mark = 'healthy', title } = measured;
-    return { mark, title };
-  }
-  const lines = [...describeOutages(state), ...describeBackups(state), ...describeKeptData(state)];
+  const lines = [...describeOutages(state), ...details, ...describeKeptData(state)];
   const cost = lines.length === 0 ? {} : { lines };
   const writeProblem = findWriteProblem(state);
   if (writeProblem !== undefined) {
     return { mark: 'degraded', title: [bold(`${words.done}, but ${writeProblem}`)], ...cost };
   }
-  if (!isHealthy) {
+  if (!isPassing(worst)) {
     const verdict = worst === 'fail' ? 'it is unhealthy' : 'its health is unknown';
     const results = newestOfRun(state);
     const { fix } = findCausal(results) ?? results.find(({ answer }) => answer === 'fail') ?? {};
@@ -170,8 +184,7 @@ function doneTitle(state: RunState): Message {
     };
   }
   if (changes.length === 0) {
-    const title = ['validate', 'remove'].includes(state.plan.verb) ? words.done : upToDate(state);
-    return { mark: 'healthy', title: [bold(title)] };
+    return { mark: 'healthy', title: [bold(state.isQuestion ? words.done : describeUnchanged(state))] };
   }
   return {
     mark: 'healthy',
@@ -180,29 +193,34 @@ function doneTitle(state: RunState): Message {
   };
 }
 
-/** The end of a rolling run; undefined where it is like that of any other. */
-function rollingEnd(state: RunState): Message | undefined {
+/** How a rolling run has ended. Undefined if the common message says it all. */
+function rollingEnd(state: RunView, words: RollingWords): Message | undefined {
   const { ending: { ending } = {}, plan, preview, previewOnly, cancel } = state;
-  if (!isRolling(plan)) return undefined;
-  if (ending === 'ok') return previewOnly && preview?.changes.length !== 0 ? undefined : rollingResult(state);
+  if (ending === 'ok') return previewOnly && preview?.changes.length !== 0 ? undefined : rollingResult(state, words);
   if (ending === 'refused' && listTurns(state).every(({ status }) => status !== 'waiting')) {
     const title = say`${bold(`Can't ${plan.title}`)}: nothing was changed`;
     return { mark: 'failed', title, parts: leftOutParts(state), actions: afterRefusal(state) };
   }
   if (!hasTouched(state)) return undefined;
-  const { noun } = chooseWords(state);
+  const { noun } = state.words;
   const title = cancel ? say`${bold(`Cancelled ${noun}`)} by ${person(cancel.person)}` : [bold(`Abandoned ${noun}`)];
-  return { mark: 'stopped', title, ...describeWork(state) };
+  return { mark: 'stopped', title, ...describeWork(state, words) };
+}
+
+/** The report of a rolling run. Once hosts were changed, only the thread has the details. */
+export function rollingReport(state: RunView, words: RollingWords): Report | undefined {
+  const result = rollingEnd(state, words);
+  return result && { result, summary: hasTouched(state) ? { ...result, lines: [], parts: [], actions: [] } : result };
 }
 
 /** How a run ended, in one line, with what people must know about its hosts below it. */
-function endedMessage(state: RunState): Message {
+function endedMessage(state: RunView): Message {
   const { ending, approval, cancel, previewOnly, preview } = state;
-  const words = chooseWords(state);
+  const { words } = state;
   const noun = previewOnly ? `Plan for ${state.plan.subject}` : capitalise(words.noun);
   const { reason = '', fix = '' } = ending ?? {};
   const cleanup = cleanupLines(state);
-  const done = describeAdoptionProgress(state) || whatIsDone(state);
+  const done = state.presenter.progress?.(state) ?? whatIsDone(state);
   const rest = [...describeOutages(state), ...describeKeptData(state), ...cleanup, ...(done === '' ? [] : [[done]])];
   // A run whose plan changes on the way needs a second approval.
   const soFar = hasTouched(state) && { lines: rest };
@@ -252,11 +270,9 @@ function endedMessage(state: RunState): Message {
     case 'abandoned':
       return { mark: 'stopped', title: [bold(`Abandoned ${words.noun}`)], lines: rest };
     default: {
-      if (state.plan.verb === 'adopt') return adoptionResult(state);
-      if (state.plan.steps.some((step) => step.kind === 'enroll' && step.onlyNew)) return enrolledMessage(state);
-      if (!previewOnly) return backupResult(state) ?? doneTitle(state);
+      if (!previewOnly) return state.presenter.done?.(state) ?? doneMessage(state);
       const changes = preview?.changes ?? [];
-      const title = changes.length === 0 ? upToDate(state) : `Planned ${words.noun}`;
+      const title = changes.length === 0 ? describeUnchanged(state) : `Planned ${words.noun}`;
       return {
         mark: 'healthy',
         title: changes.length === 0 ? [bold(title)] : say`${bold(title)}: ${changeCount(changes)}`,
@@ -266,9 +282,9 @@ function endedMessage(state: RunState): Message {
 }
 
 /** "Can't deploy redis: the disk of redis-02 is full". Of several failed preflight checks the first are listed below it. */
-function refusal(state: RunState): Pick<Message, 'title' | 'lines'> {
+function refusal(state: RunView): Pick<Message, 'title' | 'lines'> {
   const { reason = '', fix = '' } = state.ending ?? {};
-  const title = [bold(`Can't ${state.plan.title.replace(/^backup /, 'back up ').replace(/^rollback /, 'roll back ')}`)];
+  const title = [bold(`Can't ${state.plan.title.replace(/^\S+/, (name) => state.presenter.infinitive ?? name)}`)];
   const failed = [...new Set(unmet(state)?.results.map(({ text }) => firstProblem(text)))];
   const next: Text = [`Nothing was changed. ${fix}`.trim()];
   if (failed.length < 2) return { title: withReason(title, failed[0] ?? reason), lines: [next] };
@@ -278,7 +294,7 @@ function refusal(state: RunState): Pick<Message, 'title' | 'lines'> {
 }
 
 /** What to do about failed preflight checks: deploy the module that they belong to, or try again. */
-function afterRefusal(state: RunState): Action[] {
+function afterRefusal(state: RunView): Action[] {
   if (state.plan.app !== undefined) return [];
   if (state.steps.some((step) => step.isUnenrolled)) return [ENROLL_ALL];
   const { required = '', results = [] } = unmet(state) ?? {};
@@ -287,7 +303,7 @@ function afterRefusal(state: RunState): Action[] {
   const hasRemedy = isAdopted || results.some(({ repair }) => repair !== undefined);
   const remedies = checked !== undefined && hasRemedy ? remedyActions(checked, results, isAdopted) : [];
   if (remedies.length > 0) return remedies;
-  if (state.plan.verb === 'repair') return [{ id: 'status', value: state.plan.module, label: 'Check again' }];
+  if (state.presenter.retry !== undefined) return [state.presenter.retry(state)];
   const module = findModule(required);
   return module?.operations.deploy !== undefined && needsDeploy(module.checks, results)
     ? [{ id: 'alert_deploy', value: module.name, label: 'Plan deploy', style: 'primary' }]
@@ -295,33 +311,20 @@ function afterRefusal(state: RunState): Action[] {
 }
 
 /** The run's own message: where it stands, edited as it goes on. When it has ended it is one line without buttons. */
-export function runMessage(state: RunState): Message {
+export function runMessage(state: RunView): Message {
   if (state.status === 'paused') {
-    const title = [bold(`${capitalise(chooseWords(state).noun)} is paused`)];
+    const title = [bold(`${capitalise(state.words.noun)} is paused`)];
     return { mark: 'degraded', title: withReason(title, state.pause?.reason ?? ''), parts: [footer(state)] };
   }
   if (state.status !== 'ended') return workingMessage(state);
-  const release = releaseResult(state);
-  // A release may need no approval, so nothing else in the channel says whose it was.
-  if (release !== undefined) return { ...release, parts: [footer(state)], actions: [] };
-  const rolling = rollingEnd(state);
-  // Its thread has the whole result.
-  const short = rolling !== undefined && hasTouched(state) ? { lines: [], parts: [], actions: [] } : {};
-  const message: Message = { ...(rolling ?? endedMessage(state)), ...short };
+  const message = state.presenter.report?.(state)?.summary ?? endedMessage(state);
   return state.proposal === undefined ? message : { ...message, parts: [...(message.parts ?? []), footer(state)] };
 }
 
-/** A failover with its measurements. A quick one may still leave the module unhealthy. */
-function failoverResult(state: RunState): Message | undefined {
-  const measured = state.ending?.ending === 'ok' ? measuredResult(state) : undefined;
-  if (measured?.mark !== 'healthy' || isPassing(worstOfRun(state))) return measured;
-  return { ...doneTitle(state), parts: measured.parts ?? [] };
-}
-
 /** The last message of a run that changed something: an edit notifies nobody, this does. */
-export function resultMessage(state: RunState): Message {
-  const special = rollingEnd(state) ?? releaseResult(state) ?? failoverResult(state);
-  const message = { ...(special ?? endedMessage(state)), to: addressee(state.person) };
+export function resultMessage(state: RunView): Message {
+  const result = state.presenter.report?.(state)?.result ?? endedMessage(state);
+  const message = { ...result, to: addressee(state.person) };
   const losses = describeUnreplicated(state);
   return losses.length === 0 ? message : { ...message, lines: [...(message.lines ?? []), ...losses] };
 }
@@ -331,7 +334,7 @@ function hasBegun({ steps }: RunState, name: string): boolean {
   return steps.some(({ startedAt, hosts }) => startedAt !== undefined && hosts.some(({ host }) => host === name));
 }
 
-function describePausedStep(state: RunState): Pick<Message, 'lines' | 'parts' | 'actions'> {
+function describePausedStep(state: RunView): Pick<Message, 'lines' | 'parts' | 'actions'> {
   const { reason = '', fix = '' } = state.pause ?? {};
   const running = mainSteps(state)
     .map(({ progress }) => progress)
@@ -346,7 +349,7 @@ function describePausedStep(state: RunState): Pick<Message, 'lines' | 'parts' | 
   });
   const unsure = hosts.filter(([, one]) => one === 'unknown').map(([host]) => host);
   const left = hosts.filter(([, one]) => one !== 'done').map(([host]) => host);
-  const adoption = describeAdoptionProgress(state);
+  const soFar = state.presenter.progress?.(state) ?? '';
   const held = state.fences.map(({ lock }) => lock);
   const locks =
     held.length === 0 ? '' : ` and releases ${held.length === 1 ? 'the lock' : 'the locks'} on ${listNames(held)}`;
@@ -363,15 +366,15 @@ function describePausedStep(state: RunState): Pick<Message, 'lines' | 'parts' | 
     lines: [[`${withoutFullStop(reason)}${during}.`], [isUntouched ? `Nothing was changed. ${fix}`.trim() : fix]],
     parts: [
       ...(isUntouched || known.length === 0 ? [] : paragraph([bold('What is known')], ...known)),
-      ...paragraph(adoption === '' ? [] : [adoption], ...describeOutages(state), ...cleanupLines(state)),
+      ...paragraph(soFar === '' ? [] : [soFar], ...describeOutages(state), ...cleanupLines(state)),
       ...paragraph(resumes, say`${bold('Abandon')} leaves all hosts as they are${locks}.`),
     ],
   };
 }
 
 /** What becomes of the hosts' work, for people to decide: resume or abandon. */
-export function pausedMessage(state: RunState): Message {
-  const words = chooseWords(state);
+export function pausedMessage(state: RunView): Message {
+  const { words } = state;
   const { reason = '' } = state.pause ?? {};
   const { actions = [], ...details } = isRolling(state.plan) ? describePause(state) : describePausedStep(state);
   const hasOutput = state.steps.some((step) => step.hosts.some(({ attempt }) => attempt > 0));

@@ -1,4 +1,4 @@
-import { andMore, count, listNames } from '../../core/text.ts';
+import { andMore, capitalise, count, listNames } from '../../core/text.ts';
 import type { Change } from '../../jobs/run/events.ts';
 import { isUnreplicated } from '../../jobs/run/preview.ts';
 import { isSamePerson } from '../../jobs/run/reduce.ts';
@@ -14,15 +14,13 @@ import {
   type Step,
 } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
-import { adoptionFacts, adoptionFindings, adoptionScope, leftOutModules } from './adoption.ts';
 import { changeCount, groupBy, groupChanges } from './changes.ts';
-import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, join, mark, person, say, time, type Text } from '../message/rich-text.ts';
-import { releaseParts, summarizeRelease } from './release.ts';
+import { tooFewApprovals } from './progress.ts';
 import { describePassed } from './results.ts';
 import { estimateTime, leftOutParts, listMissed, summarizeTurns } from './rolling.ts';
-import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
+import type { RunView } from './view.ts';
 
 /** A diff of at most this many lines is shown in the message; a longer one is attached as a file. */
 const INLINE_LINES_MAX = 20;
@@ -67,8 +65,8 @@ function problemLines({ preview }: RunState): Text[] {
   return (preview?.problems ?? []).map(({ reason, fix }): Text => [`• ${reason} `, fix]);
 }
 
-function changeParts(state: RunState): Part[] {
-  if (state.preview?.release !== undefined) return releaseParts(state, state.preview.release);
+/** The common body of a plan: its changes, with hosts that get the same changes in one group. */
+export function changeParts(state: RunState): Part[] {
   return groupChanges(state.preview?.changes ?? []).flatMap(({ hosts, changes, lines }) => {
     const names = andMore(hosts.slice(0, 8).join(', '), hosts.length - 8);
     const each = hosts.length === 1 ? count(changes, 'change') : `${count(changes, 'change')} each`;
@@ -83,12 +81,6 @@ function testLines({ proposal, plan }: RunState): Text[] {
   return tests.length === 0 ? [] : [[bold('Tests')], ...tests.map(({ title }) => [`• ${title}`])];
 }
 
-/** Only a proposal can wait for approval with nothing to remove. */
-function emptyRemovalLines({ plan, approval }: RunState): Text[] {
-  if (plan.verb !== 'remove' || approval?.changes.length !== 0) return [];
-  return [[`Nothing is left of ${plan.subject}. It would count as removed, and no longer alert.`]];
-}
-
 /** As output, in which nothing is markup: it must not pass for KeyBuzz's own words. */
 function reasonParts({ proposal }: RunState): Part[] {
   if (!proposal?.reason) return [];
@@ -99,7 +91,7 @@ function reasonParts({ proposal }: RunState): Part[] {
 }
 
 /** What the run would change. A long diff is left out unless `withDiff`: whoever posts the message attaches it. */
-export function planMessage(state: RunState, withDiff = false): Message {
+export function planMessage(state: RunView, withDiff = false): Message {
   const changes = state.preview?.changes ?? [];
   const diff = joinDiffs(state);
   return {
@@ -108,10 +100,7 @@ export function planMessage(state: RunState, withDiff = false): Message {
     parts: [
       ...paragraph(...problemLines(state)),
       ...(isRolling(state.plan) ? [...paragraph([summarizeTurns(state)]), ...leftOutParts(state)] : []),
-      ...adoptionScope(state),
-      ...leftOutModules(state),
-      ...adoptionFindings(state),
-      ...(state.plan.verb === 'enroll' ? hostKeyParts(state) : changeParts(state)),
+      ...(state.presenter.planParts ?? changeParts)(state),
       ...paragraph(...testLines(state)),
       ...(diff === '' || (isDiffLong(state) && !withDiff)
         ? []
@@ -181,13 +170,13 @@ export function approveCommand(state: RunState, needsCode = false): string {
   ].join(' ');
 }
 
-function answerActions(state: RunState, { isAlone, isSelfAllowed, needsCode }: Approvers): Action[] {
+function answerActions(state: RunView, { isAlone, isSelfAllowed, needsCode }: Approvers): Action[] {
   const { approval, runId, gate } = state;
   const value = `${runId} ${approval?.id ?? ''}`.trim();
   const yes = isAlone ? 'Apply' : 'Approve';
   const typed = `${yes}: keybuzz ${approveCommand(state, needsCode)}`;
   const answer = { value, label: yes, typed, style: 'primary' } as const;
-  const question = `${chooseWords(state).start} now?`;
+  const question = `${state.words.start} now?`;
   // Only a form can have fields, or say something else to the requester.
   const approve: Action =
     gate.risk === 'destructive' || needsCode || (isSelfAllowed && !isAlone)
@@ -206,14 +195,15 @@ function answerActions(state: RunState, { isAlone, isSelfAllowed, needsCode }: A
 }
 
 /** Asks for an approval: a new message, since an edit notifies nobody. */
-export function approvalMessage(state: RunState, approvers: Approvers): Message {
+export function approvalMessage(state: RunView, approvers: Approvers): Message {
   const { approval, person: requester, plan } = state;
-  const words = chooseWords(state);
+  const { words } = state;
   const changes = changeCount(approval?.changes ?? []);
   const given = approval?.given.map(({ person: who }): Text => [person(who)]) ?? [];
   const missing = (approval?.needed ?? 1) - given.length;
   const question = approvers.isAlone ? `Apply ${words.noun}?` : `Approve ${words.noun}?`;
   const isOwn = approvers.isAlone && state.proposal === undefined;
+  const { lines = [], facts = [] } = state.presenter.request?.(state) ?? {};
   const more = [
     ...(given.length === 0 ? [] : [say`approved by ${join(given, ', ')}`]),
     ...(missing > 1 || given.length > 0 ? [[`${count(missing, 'more approval')} needed`]] : []),
@@ -228,16 +218,14 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
       ...(approval?.hasChanged === true ? [['The plan has changed since the first request.']] : []),
       ...restoredLines(state),
       ...unreplicatedLines(state),
-      ...emptyRemovalLines(state),
-      ...summarizeRelease(state),
-      ...conflictLines(state),
+      ...lines,
       ...(plan.override === undefined ? [] : [[`Failed preflight checks ignored: ${plan.override.reason}`]]),
     ],
     parts: [
       {
         kind: 'facts',
         facts: [
-          ...adoptionFacts(state),
+          ...facts,
           { label: 'Changes', value: [changes.replace(/(?<=\d) changes?( on|$)/, '$1')] },
           { label: 'Risk', value: [describeRisk(state)] },
           ...(isRolling(plan) ? rollingFacts(state) : preflight(state)),
@@ -284,19 +272,19 @@ export function answeredMessage(state: RunState, at: string): Message {
 }
 
 /** A reminder shortly before a request expires. */
-export function reminderMessage(state: RunState, { mention }: Approvers): Message {
+export function reminderMessage(state: RunView, { mention }: Approvers): Message {
   const { expiresAt = '' } = state.approval ?? {};
   return {
     mark: 'needs-answer',
-    title: say`Reminder: ${chooseWords(state).noun} needs an answer by ${time(expiresAt)}`,
+    title: say`Reminder: ${state.words.noun} needs an answer by ${time(expiresAt)}`,
     to: mention,
   };
 }
 
 /** What people confirm in the form behind Approve. `isUnreviewed`: it is the requester, and nobody else has approved. */
-export function confirmMessage(state: RunState, isUnreviewed: boolean): Message {
+export function confirmMessage(state: RunView, isUnreviewed: boolean): Message {
   const { plan, approval, gate } = state;
-  const question = `Nobody else has reviewed this. ${chooseWords(state).start} anyway?`;
+  const question = `Nobody else has reviewed this. ${state.words.start} anyway?`;
   const isUnused = (step: Step) =>
     step.kind === 'script' && step.repair && step.repair.name !== state.preview?.repair?.name;
   const steps =

@@ -88,3 +88,9 @@ export function cleanupLines(state: RunState): Text[] {
     return say`Clean-up failed: ${step.title}. ${bad?.reason ?? step.reason}`;
   });
 }
+
+/** Why a request for approval has expired: "nobody approved" or "1 of 2 approved". */
+export function tooFewApprovals({ approval }: Pick<RunState, 'approval'>): string {
+  const given = approval?.given.length ?? 0;
+  return given === 0 ? 'nobody approved' : `${given} of ${approval?.needed} approved`;
+}

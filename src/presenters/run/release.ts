@@ -1,4 +1,4 @@
-import { count, formatDuration, listNames } from '../../core/text.ts';
+import { capitalise, count, formatDuration, listNames } from '../../core/text.ts';
 import { hasTouched, isBad } from '../../jobs/run/next-action.ts';
 import { findStep, isReleased, readFacts } from '../../jobs/run/release.ts';
 import { measured } from '../../jobs/run/results.ts';
@@ -7,8 +7,11 @@ import { nameVersion, Outcome, readExcerpts, splitImage, type Release } from '..
 import type { Action } from '../message/actions.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, mark, quoted, say, type Text } from '../message/rich-text.ts';
+import { footer } from './messages.ts';
+import { changeParts } from './plan.ts';
 import { workMs } from './progress.ts';
-import { capitalise, chooseWords } from './words.ts';
+import { scriptResults } from './results.ts';
+import type { Presenter, RunView } from './view.ts';
 
 /** "https://shop.example.org/ returns 200". */
 export function describeUrls(urls: Release['urls']): Text[] {
@@ -31,19 +34,29 @@ function describeImage(image: string): Text {
   return say`${bold(nameVersion(image))} · ${digest === '' ? 'digest unknown' : code(digest)}`;
 }
 
-/** What the request for an approval says about a release; nothing for other runs. */
-export function summarizeRelease({ plan, preview }: RunState): Text[] {
+/** How the commands that replace an app's pods differ in their messages. */
+interface RolloutStyle {
+  /** False if the new pods get the same image as the old pods. */
+  changesImage: boolean;
+  /** The title after a success. Default: the word `done` of the command. */
+  describeDone?: (release: Release, done: string) => string;
+  /** The buttons after a success. */
+  offer?: (release: Release) => Action[];
+}
+
+/** What the request for an approval says about a rollout. */
+function summarizeRelease({ preview }: RunState, { changesImage }: RolloutStyle): Text[] {
   if (preview?.release === undefined) return [];
   const { app, from, to, pods, warnings } = preview.release;
-  const versions = plan.verb === 'restart' ? '' : ` from ${nameVersion(from)} to ${nameVersion(to)}`;
+  const versions = changesImage ? ` from ${nameVersion(from)} to ${nameVersion(to)}` : '';
   const caution = warnings.length === 0 ? '' : ` · the plan has ${count(warnings.length, 'warning')}`;
   return [say`${count(pods, 'pod')} of ${code(app)}${versions}${caution}`];
 }
 
 /** The plan of a release, rollback or restart, without its diffs. */
-export function releaseParts({ plan, preview }: RunState, release: Release): Part[] {
+function releaseParts({ preview }: RunState, release: Release, style: RolloutStyle): Part[] {
   const { app, container, from, to, pods, urls, warnings, git, applier } = release;
-  const isRestart = plan.verb === 'restart';
+  const isRestart = !style.changesImage;
   const others = (preview?.changes ?? []).filter(({ kind }) => kind === 'manifest');
   const commit = git?.current === to ? 'Git already names it in' : 'It is committed to';
   return [
@@ -75,19 +88,18 @@ function describeGit(state: RunState): Text[] {
   ];
 }
 
-/** It names the digest, so that a second click, or one on an old result, doesn't go back from another version. */
-function offerRollback({ app, container, from, to }: Release): Action {
+/** The button names the digest, so that a second click, or a click on an old result, can't roll back another version. */
+export function offerRollback({ app, container, from, to }: Release): Action[] {
   const digits = splitImage(to).digest.slice('sha256:'.length).slice(0, 12);
   const value = `rollback ${app} --container ${container} --from ${digits}`;
   const confirm = { question: 'Roll back?', text: `${app} goes back to ${nameVersion(from)}.`, yes: 'Roll back' };
-  return { id: 'retry', value, label: 'Roll back', confirm, typed: `Roll back: keybuzz rollback ${app}` };
+  return [{ id: 'retry', value, label: 'Roll back', confirm, typed: `Roll back: keybuzz rollback ${app}` }];
 }
 
-function releasedMessage(state: RunState, release: Release): Message {
-  const { verb } = state.plan;
+function releasedMessage(state: RunView, release: Release, { describeDone, offer }: RolloutStyle): Message {
   const { pods = release.pods } = readFacts(findStep(state, 'rollout'));
   const [requests] = measured(state.steps);
-  const done = chooseWords(state).done + (verb === 'rollback' ? ` to ${nameVersion(release.to)}` : '');
+  const done = describeDone?.(release, state.words.done) ?? state.words.done;
   const isBroken = requests?.answer === 'fail';
   return {
     mark: isBroken ? 'degraded' : 'healthy',
@@ -97,16 +109,20 @@ function releasedMessage(state: RunState, release: Release): Message {
       ...describeGit(state),
       ...(state.cancel === undefined ? [] : [['It was too late to cancel: the rollout had begun.']]),
     ],
-    actions: verb === 'release' ? [offerRollback(release)] : [],
+    actions: offer?.(release) ?? [],
   };
 }
 
 /** How the title of a failed release goes on, and what runs now. */
-function describeOutcome(state: RunState, release: Release): { verdict: string; now: string; isSafe?: true } {
+function describeOutcome(
+  state: RunState,
+  release: Release,
+  style: RolloutStyle,
+): { verdict: string; now: string; isSafe?: true } {
   const [rollout, recover] = [findStep(state, 'rollout'), findStep(state, 'recover')];
   const { outcome = readFacts(rollout).outcome, version = nameVersion(release.fallback) } = readFacts(recover);
   const hasBegun = rollout?.hosts.some(({ status, changes }) => status === 'unknown' || changes.length > 0) === true;
-  const verdict = hasBegun && state.plan.verb !== 'restart' ? ' and was rolled back' : '';
+  const verdict = hasBegun && style.changesImage ? ' and was rolled back' : '';
   switch (Outcome.safeParse(outcome).data) {
     case 'restored':
       return { verdict, now: `${version} is running`, isSafe: true };
@@ -135,8 +151,8 @@ function describeFile(state: RunState): Text[] {
   return [[`The file's changes to ${listNames(targets)} ${fate}. They are still in Git.`]];
 }
 
-function failedMessage(state: RunState, release: Release): Message {
-  const { verdict, now, isSafe } = describeOutcome(state, release);
+function failedMessage(state: RunView, release: Release, style: RolloutStyle): Message {
+  const { verdict, now, isSafe } = describeOutcome(state, release, style);
   const { reason = '', fix = '' } = state.steps.find(isBad) ?? {};
   const [rollout, recover] = [findStep(state, 'rollout'), findStep(state, 'recover')];
   const cause = rollout?.hosts.find(isBad)?.reason ?? reason;
@@ -147,7 +163,7 @@ function failedMessage(state: RunState, release: Release): Message {
   const ended = cause === '' ? (state.ending?.ending ?? '') : 'failed';
   return {
     mark: isSafe ? 'failed' : 'down',
-    title: say`${bold(`${capitalise(chooseWords(state).noun)} ${ended}${verdict}`)}: ${now}`,
+    title: say`${bold(`${capitalise(state.words.noun)} ${ended}${verdict}`)}: ${now}`,
     lines: [
       ...(cause === '' ? [] : [quoted(`Cause: ${cause} ${fix}`)]),
       ...measured(state.steps).map(({ text }) => [text]),
@@ -161,13 +177,28 @@ function failedMessage(state: RunState, release: Release): Message {
   };
 }
 
-/** How a release, rollback or restart has ended; undefined for other runs, and for one that was stopped before it began. */
-export function releaseResult(state: RunState): Message | undefined {
+/** How a rollout has ended. Undefined if the run was stopped before the rollout began. */
+function releaseResult(state: RunView, style: RolloutStyle): Message | undefined {
   const release = state.preview?.release;
   if (release === undefined) return undefined;
   if (hasTouched(state) && state.preview?.changes.length !== 0)
-    return (isReleased(state) ? releasedMessage : failedMessage)(state, release);
+    return (isReleased(state) ? releasedMessage : failedMessage)(state, release, style);
   if (state.ending?.ending !== 'ok') return undefined;
   const title = say`${bold('Nothing to change')}: ${release.app} already runs the image of ${nameVersion(release.to)}`;
   return { mark: 'healthy', title };
+}
+
+/** The layout of a command that replaces the pods of an app. */
+export function rolloutLayout(style: RolloutStyle): Omit<Presenter, 'words'> {
+  return {
+    results: scriptResults,
+    planParts: (run) => (run.preview?.release ? releaseParts(run, run.preview.release, style) : changeParts(run)),
+    request: (run) => ({ lines: summarizeRelease(run, style) }),
+    report(run) {
+      const result = releaseResult(run, style);
+      // A release may need no approval, so only the footer says whose it was. A proposal gets its footer anyway.
+      const parts = run.proposal === undefined ? [footer(run)] : [];
+      return result && { result, summary: { ...result, parts, actions: [] } };
+    },
+  };
 }

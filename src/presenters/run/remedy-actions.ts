@@ -9,16 +9,15 @@ export function remedyActions(
   isAdopted: boolean,
 ): Action[] {
   const { name } = module;
-  const { command = '' } = findRemedy({ ...module, ...(isAdopted && { isAdopted }) }, results);
-  const [verb] = command.split(' ');
-  switch (verb) {
-    case 'repair':
+  const { kind, command = '' } = findRemedy({ ...module, ...(isAdopted && { isAdopted }) }, results);
+  switch (kind) {
+    case 'named-repair':
       return [{ id: 'retry', value: command, label: 'Plan repair' }];
-    case 'deploy':
+    case 'configuration':
       return isAdopted
         ? [{ id: 'alert_deploy', value: name, label: 'Plan repair' }]
         : [{ id: 'alert_deploy', value: name, label: 'Plan a fix', typed: `Fix: keybuzz plan ${name}` }];
-    case 'services':
+    case 'service-restart':
       return [{ id: 'retry', value: command, label: 'Logs and restart' }];
     default:
       return [];

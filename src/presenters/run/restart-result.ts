@@ -1,4 +1,4 @@
-import { listNames } from '../../core/text.ts';
+import { formatDuration, listNames } from '../../core/text.ts';
 import type { Change } from '../../jobs/run/events.ts';
 import { hasTouched, isBad } from '../../jobs/run/next-action.ts';
 import { isUnreplicated } from '../../jobs/run/preview.ts';
@@ -9,7 +9,27 @@ import type { CheckResult } from '../../modules/contract/checks.ts';
 import { isMeasurement, isRolling } from '../../modules/contract/plan.ts';
 import { mark, say, type Text } from '../message/rich-text.ts';
 import { groupBy } from './changes.ts';
-import { describeLeftovers, describeLosses, formatValue } from './failover-result.ts';
+
+/** "1.1 s" of `1.08s`; a count as it is. */
+export function formatValue({ check, answer, value }: CheckResult): string {
+  if (answer === 'unknown') return 'Unknown';
+  if (check === 'two-primaries' && answer === 'pass') return 'Never';
+  return value.endsWith('s') ? formatDuration(Number.parseFloat(value) * 1000) : value;
+}
+
+/** "none lost" or "3 lost", by the check `lost-writes`. */
+export function describeLosses(lost: CheckResult | undefined): string {
+  if (lost === undefined || lost.answer === 'unknown') return 'losses unknown';
+  // The value only counts the writes that were replicated.
+  if (lost.answer === 'warn') return 'some lost before they were replicated';
+  return lost.answer === 'pass' ? 'none lost' : `${lost.value} lost`;
+}
+
+/** A line for test data that the write probe could not remove. */
+export function describeLeftovers({ steps }: RunState): Text[] {
+  const errors = steps.flatMap(({ hosts }) => hosts.flatMap(({ facts }) => facts.left ?? []));
+  return errors.map((error) => [`Could not remove the test data: ${error}`]);
+}
 
 /** Why these steps of a measurement have no result; undefined if none was due. */
 function explainMissing({ preview }: RunState, steps: readonly StepState[]): string | undefined {
@@ -46,7 +66,7 @@ export function describeOutages(state: RunState): Text[] {
   return [...lines.map((line) => [line]), ...describeLeftovers(state)];
 }
 
-/** The same for the turns of a rolling run: for each service the worst of them, and those that were not measured. */
+/** What the turns of a rolling run cost: the longest pause of each module, and the hosts that were not measured. */
 export function describeLongestPauses(turns: readonly RunState[]): Text[] {
   const departures = turns.flatMap((run) =>
     mainSteps(run).flatMap(({ step, progress }) => {

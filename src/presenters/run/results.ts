@@ -1,11 +1,10 @@
 import { count } from '../../core/text.ts';
 import { findLeftOut } from '../../jobs/run/next-action.ts';
 import { gravestAnswer, measured, newestChecks, plannedSteps } from '../../jobs/run/results.ts';
-import type { RunState, RunSteps } from '../../jobs/run/state.ts';
+import type { RunSteps } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { listStages } from '../../modules/contract/plan.ts';
-import { buildChecklist } from './checklist.ts';
-import { listHostResults } from './host-checks.ts';
+import type { RunView } from './view.ts';
 
 /** The run's steps, stage by stage. */
 function stepsByStage(state: RunSteps): RunSteps['steps'][] {
@@ -19,9 +18,9 @@ export function describePassed(results: readonly CheckResult[]): string {
   return `${passed.length} of ${count(results.length, 'check')} passed`;
 }
 
-/** The overall result: the worst of each module's newest answers, or of the checklist for `validate`. */
-export function worstOfRun(state: RunState): Answer {
-  const checklist = buildChecklist(state);
+/** The run's verdict: the worst status in its checklist, or else among its results. */
+export function worstOfRun(state: RunView): Answer {
+  const checklist = state.presenter.checklist?.(state);
   if (checklist !== undefined) return gravestAnswer(checklist.lines.map(({ answer }) => answer));
   return gravestAnswer([...measured(state.steps), ...newestOfRun(state)].map(({ answer }) => answer));
 }
@@ -33,11 +32,15 @@ function listRecovered(state: RunSteps): CheckResult[] {
   );
 }
 
-/** The newest results of each module's checks. */
-export function newestOfRun(state: RunSteps): readonly CheckResult[] {
-  if (state.plan.isJudgedByScripts === true) return measured(state.steps);
-  const ofHosts = listHostResults(state);
-  if (ofHosts !== undefined) return ofHosts;
+/** The results that the run's own scripts have reported. A command that only these should judge passes it as `results`. */
+export function scriptResults({ steps }: RunSteps): CheckResult[] {
+  return measured(steps);
+}
+
+/** The results that decide the run's verdict: those that its command chooses, or the newest of each module. */
+export function newestOfRun(state: RunView): readonly CheckResult[] {
+  const chosen = state.presenter.results?.(state);
+  if (chosen !== undefined) return chosen;
   const recovered = listRecovered(state);
   return recovered.length > 0 ? recovered : stepsByStage(state).flatMap(newestChecks);
 }

@@ -12,7 +12,6 @@ import { bold, code, say, type Text } from '../message/rich-text.ts';
 import { groupBy, listUpdates } from './changes.ts';
 import { readableOutput } from './output.ts';
 import { describeLongestPauses, findWriteProblem } from './restart-result.ts';
-import { chooseWords } from './words.ts';
 
 /** What a turn takes on Hetzner's servers, by a rough guess. The hosts that are done correct it. */
 const GUESSED_SECONDS = { turn: 15, package: 3, restart: 20, reboot: 75 };
@@ -133,8 +132,18 @@ function isUnmeasured({ run }: Turn): boolean {
   return hasLeft && !run.plan.steps.some(isMeasurement);
 }
 
+/** The phrases in which the results of rolling commands differ. */
+export interface RollingWords {
+  /** Such as "Nothing to update". */
+  nothingToDo: string;
+  /** The title for the hosts that are done, such as "Updated 3 hosts". */
+  done: (hosts: string) => string;
+  /** The label of a button that repeats an incomplete run. There is no button without it. */
+  retry?: string;
+}
+
 /** What was installed, restarted and rebooted, what that cost, and what is left, however the run ended. */
-export function describeWork(state: RunState): Pick<Message, 'lines' | 'parts' | 'actions'> {
+export function describeWork(state: RunState, { retry }: RollingWords): Pick<Message, 'lines' | 'parts' | 'actions'> {
   const turns = listTurns(state);
   const made = listMade(state);
   const updates = made.filter(({ kind }) => kind === 'update');
@@ -162,41 +171,33 @@ export function describeWork(state: RunState): Pick<Message, 'lines' | 'parts' |
         ? []
         : paragraph([bold('Installed')], ...listUpdates(updates).map((line) => say`• ${line}`))),
     ],
-    actions:
-      isComplete || state.plan.verb !== 'update'
-        ? []
-        : [{ id: 'retry', value: state.plan.title, label: 'Update the rest' }],
+    actions: isComplete || retry === undefined ? [] : [{ id: 'retry', value: state.plan.title, label: retry }],
   };
 }
 
 /** The result of a run that came to its end, or of a plan without changes. */
-export function rollingResult(state: RunState): Message {
+export function rollingResult(state: RunState, words: RollingWords): Message {
   const turns = listTurns(state);
   const missed = listMissed(state);
   const done = having(turns, 'done');
   if (done.length + missed.length === 0) {
     return {
       mark: 'healthy',
-      title: [
-        bold(`Nothing to ${state.plan.verb} on ${turns.length === 1 ? nameHosts(turns) : count(turns.length, 'host')}`),
-      ],
+      title: [bold(`${words.nothingToDo} on ${turns.length === 1 ? nameHosts(turns) : count(turns.length, 'host')}`)],
       parts: leftOutParts(state),
     };
   }
-  const subject = done.length === 1 ? nameHosts(done) : count(done.length, 'host');
-  const words = chooseWords({
-    plan: { ...state.plan, subject: state.plan.verb === 'update' ? subject : `${state.plan.subject} on ${subject}` },
-  });
+  const claim = words.done(done.length === 1 ? nameHosts(done) : count(done.length, 'host'));
   const problem =
     findWriteProblem(state) ??
     (missed.length > 0
       ? `not ${nameHosts(missed)}`
       : measured(state.steps).find(({ answer }) => answer === 'fail')?.text);
   if (problem !== undefined)
-    return { mark: 'degraded', title: [bold(`${words.done}, but ${problem}`)], ...describeWork(state) };
+    return { mark: 'degraded', title: [bold(`${claim}, but ${problem}`)], ...describeWork(state, words) };
   const startMs = Math.min(...state.steps.flatMap(({ startedAt }) => (startedAt ? Date.parse(startedAt) : [])));
-  const title = say`${bold(words.done)} in ${formatDuration(Date.parse(state.updatedAt) - startMs)}`;
-  return { mark: 'healthy', title, ...describeWork(state) };
+  const title = say`${bold(claim)} in ${formatDuration(Date.parse(state.updatedAt) - startMs)}`;
+  return { mark: 'healthy', title, ...describeWork(state, words) };
 }
 
 /** The end of a failed step's output, and the versions to go back to. */

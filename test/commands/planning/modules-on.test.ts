@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { modulesOn } from '../../../src/commands/planning/reboot.ts';
+import { modulesOn } from '../../../src/commands/planning/locks.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { inventory } from '../fakes.ts';
 

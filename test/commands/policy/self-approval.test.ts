@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { viewRun } from '../../../src/commands/index.ts';
 import { confirmModal } from '../../../src/bot/views/modals.ts';
 import { slackMessage } from '../../../src/bot/views/slack-message.ts';
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
@@ -37,7 +38,7 @@ describe('if requesters may answer their own requests', () => {
 
   it('who works alone is asked to apply the run', () => {
     const policy = buildPolicy('alone');
-    const message = approvalMessage(waiting, findApprovers(policy, waiting));
+    const message = approvalMessage(viewRun(waiting), findApprovers(policy, waiting));
     expect(toJson(slackMessage(message))).toContain('*Apply deploy of redis?* <@U0OLGA0001>');
     expect(message.actions?.map(({ label }) => label)).toEqual(['Apply', 'View plan', 'Cancel run']);
     expect(mayDecide(policy, olga, waiting)).toBe(true);
@@ -46,7 +47,7 @@ describe('if requesters may answer their own requests', () => {
   it('the partner in a pair is asked, and requesters who approve learn that nobody else has reviewed it', () => {
     const policy = buildPolicy('pair');
     const approvers = findApprovers(policy, waiting);
-    const message = toJson(slackMessage(approvalMessage(waiting, approvers)));
+    const message = toJson(slackMessage(approvalMessage(viewRun(waiting), approvers)));
     expect(message).toContain('*Approve deploy of redis?* <@U0MARC0001>');
     expect(message).toContain('keybuzz_confirm');
     expect(mayDecide(policy, olga, waiting)).toBe(false);

@@ -5,7 +5,7 @@ import { createExecute } from '../../../src/commands/index.ts';
 import { personOfLogin, personOfSlack } from '../../../src/commands/policy/rules.ts';
 import { BusyError, CommandError, RefusedError } from '../../../src/core/errors.ts';
 import { MODULES } from '../../../src/modules/index.ts';
-import type { Explanation } from '../../../src/presenters/reply.ts';
+import type { AccessDecision } from '../../../src/presenters/reply.ts';
 import {
   inventory,
   policy,
@@ -125,7 +125,7 @@ const SCENES: { circumstances: Circumstances; commands: readonly string[] }[] = 
 
 const caller = ({ identity }: Visitor) => ({ identity, channel: 'C0OPS', interaction: 'i' });
 
-async function explainTo(visitor: Visitor, circumstances: Circumstances, text: string): Promise<Explanation> {
+async function explainTo(visitor: Visitor, circumstances: Circumstances, text: string): Promise<AccessDecision> {
   const { identity } = visitor;
   const actor =
     identity.via === 'slack'

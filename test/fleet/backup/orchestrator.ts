@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { viewRun } from '../../../src/commands/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { approveCommand } from '../../../src/presenters/run/plan.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
@@ -97,7 +98,7 @@ export function operate(fleet: Fleet): Orchestrated {
     async listProblems() {
       const state = await run('status backup');
       if (typeof state === 'string') return state;
-      const problems = newestOfRun(state).filter(({ answer }) => answer !== 'pass');
+      const problems = newestOfRun(viewRun(state)).filter(({ answer }) => answer !== 'pass');
       return problems.map(({ answer, check, text }) => `${answer} ${check}: ${text}`).join('\n');
     },
     async wipe(hosts) {

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { viewRun } from '../../../src/commands/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
@@ -22,7 +23,9 @@ const OPEN_PORTS =
   'cluster-ports warn: install-01 is outside the cluster, but can connect to ports 4369 and 25672 on queue-01, queue-02 and queue-03';
 
 const listFindings = (run: RunState) =>
-  newestOfRun(run).flatMap(({ check, answer, text }) => (answer === 'pass' ? [] : `${check} ${answer}: ${text}`));
+  newestOfRun(viewRun(run)).flatMap(({ check, answer, text }) =>
+    answer === 'pass' ? [] : `${check} ${answer}: ${text}`,
+  );
 
 describe('RabbitMQ in the containers of the running fleet', () => {
   let real: RunningFleet;

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { preinstall } from '../../../sandbox/demo/running-fleet.ts';
 import { addShop, getApps } from '../../../sandbox/fleet/apps/cluster.ts';
-import { createExecute, POLICY_VERBS } from '../../../src/commands/index.ts';
+import { createExecute, POLICY_VERBS, viewRun } from '../../../src/commands/index.ts';
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { findApprovers } from '../../../src/commands/visibility.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
@@ -105,7 +105,7 @@ describe('a release', () => {
     expect(getVersion('shop/api')).toBe('1.8');
     expect(await approve()).toEqual(printed(EXIT.ok, /Released shop\/api 1\.9.*keybuzz rollback shop\/api/s));
     expect(getVersion('shop/api')).toBe('1.9');
-    const { actions = [] } = resultMessage(await readNewestRun());
+    const { actions = [] } = resultMessage(viewRun(await readNewestRun()));
     const [button = ''] = actions.map((action) => toCommand(action));
     await type(button);
     expect(await approve()).toEqual(printed(EXIT.ok, /Rolled back shop\/api to 1\.8/));

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Delivery, Message, SlackSandbox } from '../../../sandbox/slack/index.ts';
+import { viewRun } from '../../../src/commands/index.ts';
 import { CONFIRM_MODAL } from '../../../src/bot/views/modals.ts';
 import type { Engine, RunState } from '../../../src/jobs/index.ts';
 import type { ActionId } from '../../../src/presenters/message/actions.ts';
@@ -28,7 +29,7 @@ const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
 export function describeOutcome(state: RunState): string {
   const { ending, pause, status } = state;
   const { reason, fix } = ending ?? pause ?? { reason: '', fix: '' };
-  const results = newestOfRun(state);
+  const results = newestOfRun(viewRun(state));
   const counts = ANSWERS.flatMap((answer) => {
     const { length } = results.filter((one) => one.answer === answer);
     return length === 0 ? [] : [`${length} ${answer}`];

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { viewRun } from '../../../src/commands/index.ts';
 import { listEarlyCleanUps, groupChecks, measured, newestChecks } from '../../../src/jobs/run/results.ts';
 import { checksStep } from '../../../src/modules/shared/steps.ts';
 import { worstOfRun } from '../../../src/presenters/run/results.ts';
@@ -39,7 +40,7 @@ describe('the results of a run', () => {
   const worstAnswer = (steps: StepState[], step: { asBefore?: string } = {}) => {
     const state = stateAfter([requested(buildPlan([]))]);
     const planned = steps.map(({ id }) => ({ ...checksStep(id, id, [], 0), ...step }));
-    return worstOfRun({ ...state, plan: { ...state.plan, steps: planned }, steps });
+    return worstOfRun(viewRun({ ...state, plan: { ...state.plan, steps: planned }, steps }));
   };
 
   it.each([

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { viewRun } from '../../../src/commands/index.ts';
 import { planRequest } from '../../../src/commands/planning/plan.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
@@ -50,7 +51,7 @@ function validated(answers: Answers = {}, evidence: CheckResult[] = []): RunStat
 }
 
 const findLine = (state: RunState, section: string, title: string) =>
-  buildChecklist(state)?.lines.find((line) => line.section === section && line.title === title);
+  buildChecklist(state).lines.find((line) => line.section === section && line.title === title);
 
 const moved = (module: string, answer: CheckResult['answer']): CheckResult => {
   return {
@@ -63,7 +64,7 @@ const moved = (module: string, answer: CheckResult['answer']): CheckResult => {
 
 describe('the checklist', () => {
   it('has the lines of every module, section by section', () => {
-    const lines = buildChecklist(validated())?.lines ?? [];
+    const lines = buildChecklist(validated()).lines;
     expect([...new Set(lines.map(({ section }) => section))]).toEqual([
       'Base',
       'Stateful',
@@ -84,7 +85,7 @@ describe('the checklist', () => {
       evidence: 'not in the inventory',
     });
     expect(findLine(state, 'Failovers tested', 'K3s master')?.evidence).toBe('not in the inventory');
-    expect([buildChecklist(state)?.isComplete, worstOfRun(state)]).toEqual([false, 'unknown']);
+    expect([buildChecklist(state).isComplete, worstOfRun(viewRun(state))]).toEqual([false, 'unknown']);
   });
 
   it('shows for each line what was found and when', () => {
@@ -111,8 +112,8 @@ describe('the checklist', () => {
       answer: 'warn',
       evidence: 'drill, run lusab-babad, outage 2.31s, 12 days ago',
     });
-    const rest = buildChecklist(validated({}, []))?.lines.filter(({ section }) => section === 'Failovers tested');
-    expect(rest?.map(({ answer }) => answer)).toEqual(['unknown', 'unknown', 'unknown', 'unknown']);
+    const rest = buildChecklist(validated({}, [])).lines.filter(({ section }) => section === 'Failovers tested');
+    expect(rest.map(({ answer }) => answer)).toEqual(['unknown', 'unknown', 'unknown', 'unknown']);
   });
 
   it('names all modules that an unhealthy one blocks, directly or indirectly', () => {
@@ -121,7 +122,7 @@ describe('the checklist', () => {
       'inventory/roles': { answer: 'fail' },
       'redis/one-primary': { answer: 'fail' },
     });
-    const blocking = buildChecklist(state)?.blocking ?? [];
+    const blocking = buildChecklist(state).blocking;
     expect(blocking).toEqual([
       { module: 'inventory', checks: ['reachable'], blocks: ['base', 'redis', 'rabbitmq'] },
       { module: 'redis', checks: ['one-primary'], blocks: [] },
@@ -133,7 +134,7 @@ describe('the checklist', () => {
     const { plan } = planRequest({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
     const begun = new RunSimulator(requested(plan)).state;
     expect(findLine(begun, 'Stateful', 'Redis')).toMatchObject({ answer: 'unknown', evidence: 'not checked yet' });
-    expect(buildChecklist({ ...begun, plan: { ...plan, verb: 'status' } })).toBeUndefined();
-    expect(buildChecklist({ ...begun, plan: { ...plan, module: 'redis' } })).toBeUndefined();
+    expect(viewRun({ ...begun, plan: { ...plan, verb: 'status' } }).presenter.checklist).toBeUndefined();
+    expect(viewRun({ ...begun, plan: { ...plan, module: 'redis' } }).presenter.checklist).toBeUndefined();
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { viewRun } from '../../../src/commands/index.ts';
 import { buildThread } from '../../../src/bot/reporters/run-thread.ts';
 import { confirmModal } from '../../../src/bot/views/modals.ts';
 import { slackMessage } from '../../../src/bot/views/slack-message.ts';
@@ -71,16 +72,16 @@ function failedOver(failing = ''): RunState {
 
 describe('the messages of a run', () => {
   it.each([
-    ['Plan', () => planMessage(stateAfter(ASKED))],
-    ['Approval request', () => approvalMessage(stateAfter(ASKED), approvers)],
-    ['Progress', () => runMessage(stateAfter(WORKING))],
-    ['Failover and drill result', () => resultMessage(failedOver())],
+    ['Plan', () => planMessage(viewRun(stateAfter(ASKED)))],
+    ['Approval request', () => approvalMessage(viewRun(stateAfter(ASKED)), approvers)],
+    ['Progress', () => runMessage(viewRun(stateAfter(WORKING)))],
+    ['Failover and drill result', () => resultMessage(viewRun(failedOver()))],
     [
       'Paused run',
       () => {
         const lost = finished('servers', 'redis-02', { outcome: 'unknown', reason: 'Lost contact with redis-02.' });
         const paused: EventBody = { type: 'run.paused', reason: 'Lost contact with redis-02.', fix: '' };
-        return pausedMessage(stateAfter([...WORKING.slice(0, -3), lost, paused]));
+        return pausedMessage(viewRun(stateAfter([...WORKING.slice(0, -3), lost, paused])));
       },
     ],
   ])('%s looks as agreed', (name, message) => {
@@ -134,12 +135,12 @@ describe('the messages of a run', () => {
       { type: 'run.ended', ending: 'ok', reason: 'Nothing to change.', fix: '' },
     ];
     expect(buildThread(RUN, buildEvents(events), () => approvers)).toEqual([]);
-    expect(slackMessage(runMessage(stateAfter(events))).text).toBe('redis is up to date');
+    expect(slackMessage(runMessage(viewRun(stateAfter(events)))).text).toBe('redis is up to date');
   });
 
   it.each(['one-primary', 'two-primaries'])('show no failover as healthy if %s fails', (check) => {
     const state = failedOver(check);
-    expect(resultMessage(state)).toMatchObject({ mark: 'degraded', title: runMessage(state).title });
+    expect(resultMessage(viewRun(state))).toMatchObject({ mark: 'degraded', title: runMessage(viewRun(state)).title });
   });
 
   it('say what to do if the module is unhealthy afterwards', () => {
@@ -147,7 +148,7 @@ describe('the messages of a run', () => {
       { check: 'disk', answer: 'fail', value: '', text: 'The disk is full', fix: 'Enlarge it.' } as const,
     ];
     const state = stateAfter(DONE.map((event) => (event.type === 'checks.answered' ? { ...event, results } : event)));
-    expect(JSON.stringify(slackMessage(runMessage(state)).blocks)).toMatch(/but it is unhealthy.*Enlarge it/);
+    expect(JSON.stringify(slackMessage(runMessage(viewRun(state))).blocks)).toMatch(/but it is unhealthy.*Enlarge it/);
   });
 
   it('keep the time of the approval after a cancel', () => {

@@ -1,21 +1,35 @@
 import type { Choice } from '../../core/errors.ts';
-import type { Risk } from '../../modules/contract/plan.ts';
+import type { Plan, Risk } from '../../modules/contract/plan.ts';
 import type { Reply } from '../../presenters/reply.ts';
+import type { Presenter } from '../../presenters/run/view.ts';
 import type { Grammar } from '../grammar/parse.ts';
 import type { Args, Flag, Parameter, Spec, Values } from '../grammar/spec.ts';
 import { refuseUnlisted, type Granted, type RequestContext } from '../policy/request-context.ts';
 import type { PolicyVerb } from '../policy/schema.ts';
 
-/** A command that this person may run now. */
+/** The sections of `help all`, in their order. */
+export const SECTIONS = {
+  inspect: "See what's wrong",
+  alerts: 'Handle alerts',
+  fix: 'Fix it',
+  change: 'Make a change',
+  runs: 'Approve and follow runs',
+  test: 'Back up and test',
+  hold: 'Hold changes back',
+  setup: 'Set up hosts and modules',
+  other: 'Other',
+} as const;
+
+/** A command that the person may run now. */
 export interface Permitted extends Granted {
-  /** The approvals it needs before it changes anything; left out: none. */
+  /** The approvals that the command needs before it changes anything. Undefined if it can't change anything. */
   needs?: { approvals: number; sentence: string };
-  /** Throws what `run` would throw in the current state. For `access` and the resolver. */
+  /** Throws what `run` would throw in the current state. `access` and the resolver call it. */
   dryRun?(): void | Promise<void>;
   run(): Reply | Promise<Reply>;
 }
 
-/** What `prepare` gets: also all commands, for `help` and `access`. */
+/** The context of a request, together with all commands, which `help` and `access` need. */
 export interface CommandContext extends RequestContext {
   grammar: Grammar<Verb>;
   /** What else the words could have meant, if the resolver chose this command. */
@@ -24,37 +38,46 @@ export interface CommandContext extends RequestContext {
 
 /** The descriptor of one command: its syntax, help, names in the policy and behaviour. */
 export interface Verb extends Spec {
-  /** Its names in policy.yaml. */
+  /** Where `help all` lists the command. */
+  section: keyof typeof SECTIONS;
+  /** The names by which policy.yaml grants the command. */
   policy: readonly PolicyVerb[];
-  /** It acts on a run, and whoever may start such a run may use it. */
+  /** The command acts on a run, and whoever may start such a run may use it. */
   steers?: true;
-  /** Without arguments it only reads, and then needs the right to this verb instead. */
+  /** Without arguments the command only reads, and then needs the right to the command of this name instead. */
   readsAs?: string;
-  /** Does all checks, without side effects. Throws RefusedError or CommandError. `text`: the command's normal form. */
+  /** Chooses the presenter for a run of the command. Only `readVerb` and `changeVerb` set it. */
+  presenterOf?: (plan: Plan) => Presenter;
+  /**
+   * Checks the request without side effects. `text` is the command in its normal form. Throws RefusedError or
+   * CommandError.
+   */
   prepare(context: CommandContext, values: Values, text: string): Permitted | Promise<Permitted>;
 }
 
-type Parameters = Readonly<Record<string, Parameter>>;
-type Flags = Readonly<Record<string, Flag>>;
+export type Parameters = Readonly<Record<string, Parameter>>;
+export type Flags = Readonly<Record<string, Flag>>;
 
-/** What a command defines; `verb` adds the defaults. */
+/** What the author of a command writes. The fields are those of `Verb`, and `verb` adds the defaults. */
 export interface Definition<P extends Parameters, F extends Flags> {
   name: string;
+  section: Verb['section'];
   summary: string;
   risk: Risk;
   parameters?: P;
   flags?: F;
   examples: readonly string[];
-  /** Left out: rules grant it by its name. */
+  /** By default, the rules of policy.yaml grant the command by its name. */
   policy?: readonly PolicyVerb[];
   steers?: true;
   readsAs?: string;
   prepare: (context: CommandContext, args: Args<P, F>, text: string) => Permitted | Promise<Permitted>;
 }
 
-const NONE = {};
+/** The parameters or flags of a command that has none. */
+export const NONE = {};
 
-/** The descriptor of a command. */
+/** Defines a command that answers at once, without a run. `readVerb` and `changeVerb` define the others. */
 export function verb<P extends Parameters = typeof NONE, F extends Flags = typeof NONE>(
   definition: Definition<P, F>,
 ): Verb {

@@ -2,10 +2,10 @@ import { count } from '../../core/text.ts';
 import type { Origin } from '../../jobs/run/events.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isChange, type Plan } from '../../modules/contract/plan.ts';
-import { withAdopted } from '../../modules/contract/adopted.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { format } from '../grammar/format.ts';
-import type { Args, Flag, Parameter, Values } from '../grammar/spec.ts';
+import type { Values } from '../grammar/spec.ts';
+import { withLocks } from '../planning/locks.ts';
 import { hashPlan, type PlannedRun } from '../planning/plan.ts';
 import { withScopes } from '../planning/scopes.ts';
 import { withScriptHashes } from '../planning/script-hashes.ts';
@@ -25,46 +25,7 @@ import {
   shownNames,
 } from '../policy/rules.ts';
 import { approversOfRun, listRequests } from '../policy/run-rights.ts';
-import { verb, type Definition, type Permitted, type Verb } from './verb.ts';
-
-type PlannedDefinition<P extends Readonly<Record<string, Parameter>>, F extends Readonly<Record<string, Flag>>> = Omit<
-  Definition<P, F>,
-  'prepare'
-> & {
-  /** It changes nothing. Throws CommandError for an invalid request, ConfigError when the inventory lacks hosts. */
-  plan: (args: Args<P, F>, sources: RequestContext, nowMs: number) => PlannedRun | Promise<PlannedRun>;
-};
-
-/** The descriptor of a command that starts a run; only the plan differs between them. */
-export function plannedVerb<P extends Readonly<Record<string, Parameter>>, F extends Readonly<Record<string, Flag>>>(
-  definition: PlannedDefinition<P, F>,
-): Verb {
-  const { plan, ...rest } = definition;
-  const { name, risk, flags = {} } = definition;
-  const descriptor: Verb = verb<P, F>({
-    policy: [{ name, grantedBy: 'rules', approval: risk === 'none' ? 'never' : 'by risk' }],
-    ...rest,
-    async prepare(context, args, text) {
-      const modules = withAdopted(context.modules, await context.engine.adopted());
-      const breakGlass = 'break-glass' in flags ? { breakGlass: readBreakGlass(descriptor, args) } : {};
-      const planned = await plan(args, { ...context, modules }, context.engine.nowMs());
-      return preparePlanned(context, { planned, text, ...breakGlass });
-    },
-  });
-  return descriptor;
-}
-
-/** The command's `--break-glass` flag: it runs without approval, even during a freeze. */
-interface BreakGlass {
-  /** Undefined: the flag wasn't given. */
-  reason: string | undefined;
-  code: GivenCode;
-}
-
-function readBreakGlass(spec: Verb, args: Values): BreakGlass {
-  const reason = args['break-glass'];
-  return { reason: reason === undefined ? undefined : String(reason), code: readCode(spec, args) };
-}
+import type { Permitted, Verb } from './verb.ts';
 
 /** The one-time code that came with a command, and how to type the command with one. */
 export function readCode(spec: Verb, args: Values): GivenCode {
@@ -81,20 +42,26 @@ interface RunRequest {
   planned: PlannedRun;
   /** The command in its normal form. */
   text: string;
-  /** What it does, as in "You can't check redis". Default: `text`. */
-  what?: string;
-  /** Left out: the command has no such flag. */
-  breakGlass?: BreakGlass;
 }
 
-/** Checks that the run is allowed and may start now. Throws RefusedError. */
-export async function preparePlanned(context: RequestContext, given: RunRequest): Promise<Permitted> {
-  const { text, what = text, breakGlass } = given;
-  const plan = withScopes(given.planned.plan, context);
-  const request = { ...given, planned: { ...given.planned, plan } };
-  const granted = authorise(context, listRequests(request.planned), what);
-  if (breakGlass?.reason !== undefined) {
-    const { reason, code } = breakGlass;
+/**
+ * Gives a plan its locks and scopes, and checks that the person may start it now. `values` are the arguments of
+ * `command`. Throws RefusedError.
+ */
+export async function prepareRun(
+  context: RequestContext,
+  { planned, text }: RunRequest,
+  command: Verb,
+  values: Values,
+): Promise<Permitted> {
+  // A command without a name of its own in the policy is granted by the name of the read that it stands for.
+  const grantedAs = command.policy.length === 0 ? command.readsAs : undefined;
+  const locked = planned.unlockedBecause === undefined ? withLocks(planned.plan, context) : planned.plan;
+  const plan = withScopes(locked, context, grantedAs);
+  const request = { text, planned: { ...planned, plan } };
+  const granted = authorise(context, listRequests(request.planned), planned.what ?? text);
+  if (values['break-glass'] !== undefined) {
+    const [reason, code] = [String(values['break-glass']), readCode(command, values)];
     authoriseBreakGlass(context, plan);
     // Skipping the approval must not skip its code.
     const isCodeNeeded =
@@ -111,7 +78,7 @@ export async function preparePlanned(context: RequestContext, given: RunRequest)
   const run = () => startRun(context, request, undefined);
   const isProposed = isProposal(context.actor, request.planned);
   if (!isProposed && (request.planned.previewOnly === true || !plan.steps.some(isChange))) return { ...granted, run };
-  await refuseWhileFrozen(context, text, breakGlass !== undefined);
+  await refuseWhileFrozen(context, text, 'break-glass' in command.flags);
   return { ...granted, needs: approvalsNeeded(context, plan), run };
 }
 
@@ -136,7 +103,7 @@ async function startRun(context: RequestContext, request: RunRequest, breakGlass
   const { previewOnly = false } = request.planned;
   const plan = withScriptHashes(request.planned.plan, context.hashScript);
   const { thread } = caller;
-  // In a thread the answer is for everyone.
+  // A read that was typed in a thread is answered for everyone there.
   const isPrivate = caller.identity.via === 'slack' && thread === undefined && !plan.steps.some(isChange);
   const origin: Origin = {
     via: caller.identity.via,
@@ -163,7 +130,7 @@ async function startRun(context: RequestContext, request: RunRequest, breakGlass
   return { kind: 'started', ...started, ...(warnings.length === 0 ? {} : { warnings }) };
 }
 
-/** A warning when too few people can approve: otherwise somebody waits until the request expires. */
+/** Warns when too few people can approve, so that the requester doesn't wait until the request expires. */
 function missingApprovers({ policy, actor }: RequestContext, run: RunState): string[] {
   const { approvals, isSelfAllowed } = run.gate;
   if (approvals === 0) return [];
