@@ -51,7 +51,7 @@ export interface BotParts {
 /** Commands may wait for a worker, and each person must learn of that within seconds. */
 const INTERACTIONS_AT_ONCE = 100;
 /**
- * Reports mostly wait for Slack's rate limits, and the end of one run must not queue behind the notes of others: the
+ * Reports mostly wait for Slack's rate limits, and the end of one run must not queue behind the replies of others: the
  * rate limits decide what goes first.
  */
 const REPORTS_AT_ONCE = 200;

@@ -30,7 +30,7 @@ import { sendHello, type Hello } from './hello.ts';
 import { openIdempotencyKeys, staleInteraction } from './store/idempotency-keys.ts';
 import { createKeys } from './store/keys.ts';
 import { readKnownApps } from './store/known-apps.ts';
-import { type MessageRefs, openMessageRefs } from './store/message-refs.ts';
+import { type MessageRefs, openMessageRefs } from './outbox/message-refs.ts';
 import { readOutput, withLogs } from './store/output.ts';
 import { consume, openQueues, type Queues } from './store/queues.ts';
 import { type SharedRateLimits, sharedRateLimits } from './store/rate-limiter.ts';

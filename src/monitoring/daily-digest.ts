@@ -4,7 +4,7 @@ import type { CheckResult } from '../modules/contract/checks.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { readProofs } from '../jobs/audit/failover-history.ts';
 import { createKeys } from '../jobs/store/keys.ts';
-import { openMessageRefs, type MessageRefs } from '../jobs/store/message-refs.ts';
+import { openMessageRefs, type MessageRefs } from '../jobs/outbox/message-refs.ts';
 import { consume } from '../jobs/store/queues.ts';
 import { withRedisErrors, openRedis } from '../jobs/store/redis.ts';
 import type { LogStore } from '../jobs/store/run-log.ts';

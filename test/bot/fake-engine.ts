@@ -1,6 +1,14 @@
 import { CommandError, ExternalError } from '../../src/core/errors.ts';
 import { hashJson } from '../../src/core/hash.ts';
-import { type Interaction, type RunEvent, type RunState, reduce } from '../../src/jobs/index.ts';
+import {
+  type Interaction,
+  type RunEvent,
+  type RunState,
+  reduce,
+  UNDELIVERED,
+  type DeliveryState,
+  type MessageRefs,
+} from '../../src/jobs/index.ts';
 import type { MonitoredEngine } from '../../src/monitoring/index.ts';
 
 type Body = RunEvent['body'];
@@ -9,7 +17,6 @@ type Body = RunEvent['body'];
 export interface FakeEngine extends MonitoredEngine {
   append(runId: string, ...bodies: Body[]): void;
   recorded: Interaction[];
-  stored: Map<string, Record<string, string>>;
   /** From now on every write of an interaction fails, or never answers. */
   breakRecording(how: 'fails' | 'hangs' | 'works' | Error): void;
   /** From now on a write waits until the function is called. */
@@ -70,7 +77,19 @@ function createQueue(onError: (error: unknown) => void) {
   };
 }
 
-function createRuns(stored: FakeEngine['stored'], appended: (runId: string) => void) {
+function createMessageRefs(): MessageRefs {
+  const stored = new Map<string, DeliveryState>();
+  return {
+    load: (id) => Promise.resolve(stored.get(id) ?? UNDELIVERED),
+    save(id, state) {
+      const isNext = state.revision === (stored.get(id)?.revision ?? 0) + 1;
+      if (isNext) stored.set(id, state);
+      return Promise.resolve(isNext);
+    },
+  };
+}
+
+function createRuns(appended: (runId: string) => void) {
   const logs = new Map<string, RunEvent[]>();
   const run = async (runId: string): Promise<RunState> => {
     const state = reduce(runId, logs.get(runId) ?? []);
@@ -92,19 +111,7 @@ function createRuns(stored: FakeEngine['stored'], appended: (runId: string) => v
       logs.set(runId, log);
       appended(runId);
     },
-    messageRefs: {
-      load: (runId: string) => Promise.resolve({ ...stored.get(runId) }),
-      save: (runId: string, fields: Record<string, string>) => {
-        stored.set(runId, { ...stored.get(runId), ...fields });
-        return Promise.resolve();
-      },
-      claim: (runId: string, field: string, { seen, value }: { seen: string; value: string }) => {
-        const fields = stored.get(runId) ?? {};
-        const isSame = (fields[field] ?? '') === seen;
-        if (isSame) stored.set(runId, { ...fields, [field]: value });
-        return Promise.resolve(isSame);
-      },
-    },
+    messageRefs: createMessageRefs(),
   };
 }
 
@@ -125,23 +132,21 @@ const quietAlerts: MonitoredEngine['alerts'] = {
   checkWritable: unused,
   monitored: () => Promise.resolve([]),
   consume: () => () => Promise.resolve(),
-  messageRefs: { load: () => Promise.resolve({}), save: () => Promise.resolve(), claim: () => Promise.resolve(true) },
+  messageRefs: createMessageRefs(),
 };
 
 export function createFakeEngine(): FakeEngine {
-  const stored: FakeEngine['stored'] = new Map();
   const recorded: Interaction[] = [];
   const reportErrors: unknown[] = [];
   const reports = createQueue((error) => reportErrors.push(error));
   const interactions = createQueue(() => undefined);
-  const runs = createRuns(stored, (runId) => reports.add(runId));
+  const runs = createRuns((runId) => reports.add(runId));
   let broken: 'fails' | 'hangs' | 'works' | Error = 'works';
   let onWrite: () => void = () => undefined;
   let held: Promise<void> = Promise.resolve();
   return {
     ...runs,
     recorded,
-    stored,
     reportErrors,
     breakRecording: (how) => {
       broken = how;

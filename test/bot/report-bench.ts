@@ -7,7 +7,7 @@ import { buildThread } from '../../src/bot/reporters/run-thread.ts';
 import { createReporter } from '../../src/bot/reporters/run.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
-import { noteKeys, findRootMessages } from '../helpers/slack/messages.ts';
+import { replyKeys, findRootMessages } from '../helpers/slack/messages.ts';
 import { createFakeEngine } from './fake-engine.ts';
 import { RUN } from './runs.ts';
 import { createVirtualClock } from './virtual-clock.ts';
@@ -61,7 +61,7 @@ export async function openBench({
   /** The run's own message; if that was replaced, the newest. */
   const root = () => findRootMessages(slack, RUN).at(-1);
   const thread = () => slack.thread('#ops', root()?.ts ?? '').slice(1);
-  /** The keys of the notes in the run's thread. */
-  const notes = async () => noteKeys(slack, RUN, buildThread(RUN, await engine.events(RUN), askAnne));
-  return { clock, slack, engine, outputs, report, settle, root, thread, notes };
+  /** The keys of the replies in the run's thread. */
+  const replies = async () => replyKeys(slack, RUN, buildThread(RUN, await engine.events(RUN), askAnne));
+  return { clock, slack, engine, outputs, report, settle, root, thread, replies };
 }

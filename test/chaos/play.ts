@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { viewRun } from '../../src/commands/index.ts';
-import { buildThread, type Note } from '../../src/bot/reporters/run-thread.ts';
+import { buildThread, type RunReply } from '../../src/bot/reporters/run-thread.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { hashJson } from '../../src/core/hash.ts';
 import { reduce, type Person, type RunEvent } from '../../src/jobs/index.ts';
@@ -9,7 +9,7 @@ import { isRedisFailure } from '../../src/jobs/store/redis.ts';
 import { runMessage } from '../../src/presenters/run/messages.ts';
 import { until } from '../fleet/host/process.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
-import { noteKeys, findRootMessages } from '../helpers/slack/messages.ts';
+import { replyKeys, findRootMessages } from '../helpers/slack/messages.ts';
 import { createQueues, injectFault, type InjectedFault } from './faults.ts';
 import type { ChaosHosts } from './hosts/hosts.ts';
 import { planOfChaos, nameService } from './hosts/module.ts';
@@ -128,7 +128,7 @@ async function locksLeft({ redis, keys, lock: own }: Shard): Promise<string[]> {
 }
 
 /** What Slack must show of a run: the text of its own message, and its thread. */
-function wantedInSlack(runId: string, events: readonly RunEvent[]): { root: string; thread: Note[] } {
+function wantedInSlack(runId: string, events: readonly RunEvent[]): { root: string; thread: RunReply[] } {
   const state = reduce(runId, events);
   const root = state === undefined ? '' : slackMessage(runMessage(viewRun(state))).text;
   return { root, thread: buildThread(runId, events, askAnne) };
@@ -139,7 +139,7 @@ async function untilShown(shard: Shard, runId: string, { root, thread }: ReturnT
   const { slack } = shard.deployment;
   const isShown = () =>
     findRootMessages(slack, runId).some(({ text }) => text === root) &&
-    noteKeys(slack, runId, thread).length >= thread.length;
+    replyKeys(slack, runId, thread).length >= thread.length;
   const settled = async () => (isShown() && (await locksLeft(shard)).length === 0 ? true : undefined);
   await until(`run ${runId} is shown`, SHOWN_DEADLINE_MS, settled).catch(() => undefined);
 }
@@ -175,7 +175,7 @@ async function gatherEvidence(
     slack: {
       roots: findRootMessages(shard.deployment.slack, runId).map(({ text }) => text),
       wantedRoot: wanted.root,
-      notes: noteKeys(shard.deployment.slack, runId, wanted.thread),
+      notes: replyKeys(shard.deployment.slack, runId, wanted.thread),
       wantedNotes: wanted.thread.map(({ key }) => key),
     },
   };

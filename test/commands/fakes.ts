@@ -136,7 +136,7 @@ function fakeAlerts(): MonitoredEngine['alerts'] {
     pager: { register: unused, record: unused, warning: () => Promise.resolve('') },
     checkWritable: unused,
     monitored: () => Promise.resolve([{ module: 'redis', everyMs: 30_000 }]),
-    messageRefs: { load: unused, save: unused, claim: unused },
+    messageRefs: { load: unused, save: unused },
   };
 }
 
@@ -246,12 +246,12 @@ export function fakeEngine(): FakeEngine {
     throttle: () => Promise.resolve(0),
     consumeInteractions: unused,
     consumeReports: unused,
-    messageRefs: { load: unused, save: unused, claim: unused },
+    messageRefs: { load: unused, save: unused },
     alerts: fakeAlerts(),
     digests: {
       proofs: () => Promise.resolve([]),
       consume: unused,
-      messageRefs: { load: unused, save: unused, claim: unused },
+      messageRefs: { load: unused, save: unused },
     },
     nowMs: Date.now,
     ping: () => Promise.resolve(),

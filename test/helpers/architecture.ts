@@ -21,6 +21,7 @@ const TREE: readonly string[] = [
   'bot/watchdog',
   'bot/listeners',
   'bot/reporters',
+  'bot/delivery',
   'bot/connection',
   'bot/views',
   'mcp',
@@ -74,6 +75,12 @@ const OWNERS: [packages: RegExp, owner: string][] = [
   [/^(bullmq|ioredis)$/, 'src/jobs/'],
 ];
 
+/** The only file that may post, edit or upload in Slack. Modals and the Home tab are views, which are not posts. */
+const SLACK_CALLS = 'src/bot/delivery/slack-calls.ts';
+/** Slack's `chat` and upload methods, a post to a `response_url`, and the `say` and `respond` of a Bolt listener. */
+const POSTS_IN_SLACK =
+  /\.chat\b|\.files\.\w*upload|filesUpload|\.apiCall\(|replace_original|\(\{[^{}]*\b(say|respond) *[,}]/i;
+
 /** Words that only this project's authors would understand. */
 const PRIVATE_WORDS =
   /workshop|material|heeded|woken|standstill|aftermath|\btold|told\b|who-?is-?meant|clearance|misuse/i;
@@ -124,6 +131,9 @@ function faultOfImport(path: string, name: string): string | undefined {
   if (/^src\/(bot|terminal)\//.test(path) && /^src\/jobs\/(?!index\.ts$|run\/)/.test(target)) {
     return `${path} imports ${target}: reach src/jobs/ only through src/jobs/index.ts`;
   }
+  if (!path.startsWith('src/bot/delivery/') && /^src\/bot\/delivery\/(?!(deliver|thread)\.ts$)/.test(target)) {
+    return `${path} imports ${target}: build a Thread and pass it to deliver`;
+  }
   return undefined;
 }
 
@@ -156,6 +166,9 @@ export function findViolations(files: readonly SourceFile[]): string[] {
     }
     if (SHOWING_RUNS.test(path) && READS_VERB.some((pattern) => pattern.test(text))) {
       faults.push(`${path} tells runs apart by their command: let the command's presenter provide what differs`);
+    }
+    if (path.startsWith('src/bot/') && path !== SLACK_CALLS && POSTS_IN_SLACK.test(text)) {
+      faults.push(`${path} posts in Slack: build a Thread and pass it to deliver`);
     }
     return [...faults, ...faultsOfNames(file)];
   });

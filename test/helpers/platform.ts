@@ -26,7 +26,7 @@ import { runTerminal } from '../../src/terminal/main.ts';
 import type { Style } from '../../src/terminal/text.ts';
 import { freshPrefix, startRedis } from './redis.ts';
 import { buildBotConfig, NO_LIMITS } from './bot-settings.ts';
-import { noteKeys, findRootMessages } from './slack/messages.ts';
+import { replyKeys, findRootMessages } from './slack/messages.ts';
 import { followRuns, isOver, type SlackRuns } from './slack/runs.ts';
 
 const POLICY = `
@@ -185,8 +185,8 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       },
       async reportedInFull(runId) {
         await runs.when({ runId }, isOver);
-        const notes = buildThread(runId, await engine.events(runId), approvers);
-        expect(noteKeys(slack, runId, notes)).toEqual(notes.map(({ key }) => key));
+        const replies = buildThread(runId, await engine.events(runId), approvers);
+        expect(replyKeys(slack, runId, replies)).toEqual(replies.map(({ key }) => key));
         const [root, ...others] = findRootMessages(slack, runId);
         if (root === undefined || others.length > 0) throw new Error(`${others.length} other messages of run ${runId}`);
         return root;

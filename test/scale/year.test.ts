@@ -4,6 +4,7 @@ import { addShop } from '../../sandbox/fleet/apps/cluster.ts';
 import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
 import { startPrivateRedis, type PrivateRedis } from '../../sandbox/redis.ts';
 import { sha256 } from '../../src/core/hash.ts';
+import { UNDELIVERED } from '../../src/jobs/index.ts';
 import { enterEnds } from '../../src/jobs/audit/audit-log.ts';
 import type { EventBody } from '../../src/jobs/run/events.ts';
 import { MODULES } from '../../src/modules/index.ts';
@@ -72,8 +73,13 @@ async function replay(time: Timeline, { bodies, outputs }: Recording, day: numbe
   const run = await time.addRun(bodies);
   await enterEnds(store);
   if (day >= DAYS - OUTPUT_DAYS && Object.keys(outputs).length > 0) await store.redis.hset(keys.output(run), outputs);
-  const messageRefs = Array.from({ length: 12 }, (_, field) => [`note-${field}`, sha256(run).slice(0, 32)]);
-  await store.redis.hset(keys.messageRefs(run), ...messageRefs.flat());
+  // A changing run has its own message and three replies in Slack. A read has only its answer.
+  const posted = { status: 'posted', channel: 'C0OPSALERTS', ts: '1767225600.000100', postedAtMs: Date.now() } as const;
+  const isChanging = bodies.some(({ type }) => type === 'preview.taken');
+  const slots = isChanging ? ['root', 'plan-3', `approval-${run}-2`, 'result'] : ['root'];
+  const posts = slots.map((slot) => [slot, { ...posted, threadTs: posted.ts, fingerprint: sha256(run).slice(0, 16) }]);
+  const state = { ...UNDELIVERED, place: posted.channel, posts: Object.fromEntries(posts) as unknown };
+  await store.redis.hset(keys.messageRefs(run), { revision: 1, state: JSON.stringify(state) });
   return run;
 }
 

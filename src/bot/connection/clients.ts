@@ -6,7 +6,8 @@ import { type Secret, createRedact } from '../../core/secret.ts';
 
 /** No call to Slack takes longer than this. */
 export const TIMEOUT_MS = 15_000;
-const INTERACTIVE_TIMEOUT_MS = 5000;
+/** The timeout of calls for which a person is waiting. */
+export const INTERACTIVE_TIMEOUT_MS = 5000;
 
 /** One client for each kind of call, with its own timeout and retries. */
 export interface SlackClients {

@@ -32,8 +32,11 @@ const MINUTE_MS = 60_000;
 /** An urgent caller that was told to wait may come back this much late; until then no less urgent one goes first. */
 const GRACE_MS = 200;
 
+/** A call to Slack. `message` identifies the channel and the ts of the edited message. */
+export type Call = { kind: 'edit'; message: string } | { kind: 'post'; channel: string };
+
 /**
- * What reporters use before each call to Slack. `edit` and `post` return 0 and count the call, or return how many
+ * What a delivery uses before each call to Slack. `edit` and `post` return 0 and count the call, or return how many
  * milliseconds to wait. `urgent`: people wait for it, so it may use the reserve and goes first.
  */
 export interface RateLimits {
@@ -41,7 +44,7 @@ export interface RateLimits {
   edit(message: string, urgent: boolean): Promise<number>;
   post(channel: string, urgent: boolean): Promise<number>;
   /** An allowed call was answered or given up: it reached Slack before this moment, if at all. */
-  answered(call: { kind: 'edit' } | { kind: 'post'; channel: string }): void;
+  answered(call: Call): void;
   /** After a 429: allows no calls of this kind for so long. */
   pause(kind: 'edit' | 'post', ms: number): void;
 }

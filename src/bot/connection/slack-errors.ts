@@ -33,6 +33,12 @@ export function classifySlackError(error: unknown): SlackErrorKind {
   return { kind: 'unknown' };
 }
 
+/** Returns Slack's error code, such as `not_in_channel`, if the error is a refusal. Otherwise returns undefined. */
+export function refusalCode(error: unknown): string | undefined {
+  const failure = classifySlackError(error);
+  return failure.kind === 'refused' ? failure.code : undefined;
+}
+
 /** The message is gone or can't be edited any more: a new one is needed. */
 export const GONE: ReadonlySet<string> = new Set([
   'message_not_found',

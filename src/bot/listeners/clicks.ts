@@ -1,7 +1,7 @@
 import type { BlockAction } from '@slack/bolt';
-import { postToResponseUrl, slackUrl } from '../connection/response-urls.ts';
+import { slackUrl } from '../connection/response-urls.ts';
 import type { Message } from '../../presenters/message/message.ts';
-import { slackMessage } from '../views/slack-message.ts';
+import { deliverNow } from '../delivery/deliver.ts';
 import type { ListenerContext } from './persist-interaction.ts';
 
 /** The parts of a click that we use. None of them is trusted: the command behind it is authorised when it runs. */
@@ -37,17 +37,9 @@ export function readClick(body: BlockAction, { clients }: ListenerContext): Clic
 }
 
 /** Replies next to the clicked message, visible only to the person who clicked. */
-export async function replyToClick(
-  { clients, logger }: ListenerContext,
-  click: Click,
-  message: Message,
-): Promise<void> {
-  const payload = slackMessage(message);
-  if (await postToResponseUrl(click.responseUrl, payload)) return;
-  try {
-    const { channel, userId: user } = click;
-    await clients.interactive.chat.postEphemeral({ channel, user, ...payload });
-  } catch (error) {
-    logger.warn({ err: error, user: click.userId }, 'could not answer a click');
-  }
+export async function replyToClick(context: ListenerContext, click: Click, message: Message): Promise<void> {
+  const { channel, userId: user, responseUrl } = click;
+  await deliverNow(context, [{ kind: 'ephemeral', channel, user, responseUrl }], message).catch((err: unknown) =>
+    context.logger.warn({ err, user }, 'could not answer a click'),
+  );
 }

@@ -2,8 +2,9 @@ import type { App } from '@slack/bolt';
 import * as z from 'zod';
 import { ExternalError } from '../../core/errors.ts';
 import type { Interaction } from '../../jobs/index.ts';
+import { quoted } from '../../presenters/message/rich-text.ts';
 import { NOT_RECORDED } from '../connection/acks.ts';
-import { section } from '../views/mrkdwn.ts';
+import { deliverNow } from '../delivery/deliver.ts';
 import { type ListenerContext, persistInteraction } from './persist-interaction.ts';
 
 /** An `app_mention` event in its envelope. */
@@ -47,14 +48,11 @@ function isNewFromPerson({ event: { user, bot_id, subtype, edited } }: Mention):
 }
 
 /** Replies visibly only to the person. */
-async function reply({ clients, logger }: ListenerContext, { event }: Mention, text: string): Promise<void> {
-  const { channel, user = '', thread_ts } = event;
-  const where = thread_ts === undefined ? { channel, user } : { channel, user, thread_ts };
-  try {
-    await clients.interactive.chat.postEphemeral({ ...where, text, blocks: [section(text)] });
-  } catch (error) {
-    logger.warn({ err: error, user }, 'could not answer a mention');
-  }
+async function reply(context: ListenerContext, { event }: Mention, text: string): Promise<void> {
+  const { channel, user = '', thread_ts: threadTs } = event;
+  await deliverNow(context, [{ kind: 'ephemeral', channel, user, threadTs }], { title: quoted(text) }).catch(
+    (err: unknown) => context.logger.warn({ err, user }, 'could not answer a mention'),
+  );
 }
 
 const LATER = 'Your message is delivered again within minutes. Check `runs` before you repeat it.';

@@ -1,35 +1,26 @@
-import type { Logger } from 'pino';
 import { viewRun } from '../../commands/index.ts';
 import type { ExecuteRemotely } from '../../commands/remote.ts';
 import type { Clock } from '../../core/clock.ts';
 import { CommandError, ExternalError, KeybuzzError, RefusedError } from '../../core/errors.ts';
-import type { Interaction, RunState } from '../../jobs/index.ts';
+import { findPosted, type Interaction } from '../../jobs/index.ts';
 import type { MonitoredEngine } from '../../monitoring/index.ts';
 import { messageFor, type Message } from '../../presenters/message/message.ts';
 import { bold, code, quoted, say, time } from '../../presenters/message/rich-text.ts';
 import { errorMessage, replyMessage } from '../../presenters/reply-messages.ts';
 import type { Reply } from '../../presenters/reply.ts';
-import type { SlackClients } from '../connection/clients.ts';
-import type { RateLimits } from '../connection/rate-limits.ts';
-import { postToResponseUrl, type ResponseUrls } from '../connection/response-urls.ts';
+import type { ResponseUrls } from '../connection/response-urls.ts';
 import { resolveTeam, type Workspace } from '../connection/self-check.ts';
-import { classifySlackError, slackError, INVALID_BLOCKS } from '../connection/slack-errors.ts';
-import { putExport } from '../reporters/audit-export.ts';
-import { textOnly } from '../reporters/messages.ts';
-import type { MayUse } from '../reporters/private-reply.ts';
-import { slackMessage, type SlackMessage } from '../views/slack-message.ts';
+import { deliverNow, type DeliveryParts } from '../delivery/deliver.ts';
+import { directMessage, type Place } from '../delivery/thread.ts';
+import { deliverExport } from '../reporters/audit-export.ts';
+import type { MayUse } from '../reporters/run.ts';
 
-export interface InteractionParts {
+export interface InteractionParts extends DeliveryParts {
   engine: Pick<MonitoredEngine, 'run' | 'messageRefs' | 'alerts'>;
-  rateLimits: RateLimits;
   execute: ExecuteRemotely;
   workspace: Workspace;
   mayUse: MayUse;
-  clients: SlackClients;
   responseUrls: ResponseUrls;
-  logger: Logger;
-  clock: Clock;
-  signal: AbortSignal;
 }
 
 /** Bridges a short outage of Redis, so that the person gets an answer instead of an error. */
@@ -64,12 +55,10 @@ function expiredMessage({ text, typedAtMs }: Interaction): Message {
   };
 }
 
-/** The channel where a run is reported; empty: nowhere yet. */
-async function findRunChannel(
-  { messageRefs }: InteractionParts['engine'],
-  { runId, origin }: RunState,
-): Promise<string> {
-  return [(await messageRefs.load(runId)).channel, origin.channel].find(Boolean) ?? '';
+/** Returns the channel in which a run is reported, or `fallback` if the run has not been posted. */
+async function findRunChannel({ messageRefs }: InteractionParts['engine'], runId: string, fallback: string) {
+  const delivery = await messageRefs.load(runId);
+  return [findPosted(delivery)?.channel, delivery.place].find(Boolean) ?? fallback;
 }
 
 /** Throws RefusedError for a forged click: one on a run's button in a channel where the run isn't reported. */
@@ -77,7 +66,7 @@ async function assertOwnButton({ engine, logger }: InteractionParts, { isClick, 
   // `logs <host> <service>` and `logs <namespace>/<app>` name no run.
   const [, runId] = /^(?:approve|cancel|resume|abandon|logs(?= [^\s/]+$)) (\S+)/.exec(text) ?? [];
   if (isClick !== true || channel === '' || runId === undefined) return;
-  const reported = await findRunChannel(engine, await engine.run(runId));
+  const reported = await findRunChannel(engine, runId, (await engine.run(runId)).origin.channel);
   if (reported === '' || reported === channel) return;
   // The bot can't write to the audit log.
   logger.warn({ user: userId, run: runId, channel }, 'forged click refused');
@@ -101,14 +90,16 @@ async function isShown(
       return reply.warnings === undefined && reply.state.breakGlass === undefined;
     case 'decided':
       if (reply.decision === 'reviewed') return false;
-      return channel === '' || channel === (await findRunChannel(engine, reply.state));
+      return (
+        channel === '' || channel === (await findRunChannel(engine, reply.state.runId, reply.state.origin.channel))
+      );
     default:
       return false;
   }
 }
 
 function reportWait(parts: InteractionParts, interaction: Interaction): void {
-  const message = slackMessage({
+  const message: Message = {
     mark: 'waiting',
     title: ['No worker is responding'],
     lines: [
@@ -116,7 +107,7 @@ function reportWait(parts: InteractionParts, interaction: Interaction): void {
         `Your command waits for up to ${VALID_MINUTES} min. Check \`systemctl status keybuzz-worker\` on its host.`,
       ),
     ],
-  });
+  };
   respond(parts, interaction, message).catch((err: unknown) => parts.logger.warn({ err }, "can't reply to the person"));
 }
 
@@ -142,7 +133,7 @@ async function answerOnce(parts: InteractionParts, interaction: Interaction): Pr
       signal,
     };
     const reply = await execute(text, { identity, ...where, interaction: key }, waiting);
-    if (reply.kind === 'audit-export') await putExport(parts, interaction, reply);
+    if (reply.kind === 'audit-export') await deliverExport(parts, interaction, reply);
     return (await isShown(engine, interaction, reply)) ? undefined : replyMessage(reply, viewRun);
   } catch (error) {
     if (error instanceof ExternalError || error === signal.reason) throw error;
@@ -171,7 +162,7 @@ async function channelFor({ engine }: InteractionParts, { channel, text }: Inter
   if (channel !== '') return channel;
   const [, runId = ''] = text.split(' ');
   try {
-    return (await engine.messageRefs.load(runId)).channel ?? '';
+    return await findRunChannel(engine, runId, '');
   } catch (error) {
     if (error instanceof CommandError) return '';
     throw error;
@@ -179,43 +170,26 @@ async function channelFor({ engine }: InteractionParts, { channel, text }: Inter
 }
 
 /**
- * Used when the bot or the person isn't in the channel. Only the response_url can answer there, and only the bot that
- * received the command has it; another one may have executed the command.
+ * Shows a message to one person. A refusal is only logged, because executing the command again would not help. Throws
+ * ExternalError if Slack is unavailable, so that the interaction is consumed again.
  */
-async function sendDirectMessage(
-  parts: InteractionParts,
-  { userId }: Interaction,
-  message: SlackMessage,
-): Promise<void> {
-  try {
-    await parts.clients.posting.chat.postMessage({ channel: userId, ...message });
-  } catch (error) {
-    const failure = classifySlackError(error);
-    if (failure.kind !== 'refused') throw slackError('deliver the reply', error);
-    parts.logger.warn({ code: failure.code, user: userId }, "can't reply to the person");
-  }
+async function tell(parts: InteractionParts, places: Place[], message: Message): Promise<void> {
+  await deliverNow(parts, places, message).catch((error: unknown) => {
+    if (!(error instanceof RefusedError)) throw error;
+    parts.logger.warn({ err: error }, "can't reply to the person");
+  });
 }
 
-/** Throws ExternalError when Slack is unavailable, so that the interaction is consumed again. */
-async function respond(parts: InteractionParts, interaction: Interaction, message: SlackMessage): Promise<void> {
-  const { clients, responseUrls } = parts;
-  const responseUrl = responseUrls.take(interaction.key);
-  const thread = interaction.thread === undefined ? {} : { thread_ts: interaction.thread };
-  if (responseUrl !== undefined && (await postToResponseUrl(responseUrl, { ...message, ...thread }))) return;
-  try {
-    const channel = await channelFor(parts, interaction);
-    if (channel === '') {
-      await sendDirectMessage(parts, interaction, message);
-      return;
-    }
-    await clients.interactive.chat.postEphemeral({ channel, user: interaction.userId, ...message, ...thread });
-  } catch (error) {
-    const failure = classifySlackError(error);
-    if (failure.kind !== 'refused') throw slackError('deliver the reply', error);
-    if (INVALID_BLOCKS.has(failure.code) && message.blocks.length > 1)
-      return respond(parts, interaction, textOnly(message));
-    await sendDirectMessage(parts, interaction, message);
-  }
+/**
+ * Answers where the command was typed, or else in a direct message. Where the bot is not a member, only the response_url
+ * works, and only the bot that received the command has that URL.
+ */
+async function respond(parts: InteractionParts, interaction: Interaction, message: Message): Promise<void> {
+  const { key, userId: user, thread: threadTs } = interaction;
+  const channel = await channelFor(parts, interaction);
+  const responseUrl = parts.responseUrls.take(key);
+  const inChannel: Place[] = channel === '' ? [] : [{ kind: 'ephemeral', channel, user, threadTs, responseUrl }];
+  await tell(parts, [...inChannel, directMessage(user)], message);
 }
 
 /** The handler for `engine.consumeInteractions`: has a worker execute a command, and shows the answer only to the person. */
@@ -224,12 +198,12 @@ export function createInteractionHandler(parts: InteractionParts): (interaction:
     if (isExpired(interaction, parts.clock)) {
       parts.logger.warn({ user: interaction.userId, typedAtMs: interaction.typedAtMs }, 'old command dropped');
       // The person may have left long ago, and Slack shows an ephemeral message only to someone who is online.
-      await sendDirectMessage(parts, interaction, slackMessage(expiredMessage(interaction)));
+      await tell(parts, [directMessage(interaction.userId)], expiredMessage(interaction));
       return;
     }
     const message = await answer(parts, interaction);
     if (message === undefined) return;
     const own = messageFor(message, (command) => parts.mayUse(interaction.userId, command));
-    await respond(parts, interaction, slackMessage(own));
+    await respond(parts, interaction, own);
   };
 }

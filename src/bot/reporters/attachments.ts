@@ -9,9 +9,8 @@ import { STATUS_WORDS } from '../../presenters/run/progress.ts';
 /** As much as people scroll through and Slack's clients show inline. */
 const FILE_BYTES_MAX = 2 * 1024 * 1024;
 
-/** A file that is posted with a message; its text is read when it is uploaded. */
-export interface TextFile {
-  /** Unique in the run: by it a file is found again whose upload may have succeeded. */
+/** A file that is posted with a reply in a run's thread. Its text is read only when it is uploaded. */
+export interface Attachment {
   name: string;
   read: (engine: Pick<Engine, 'output'>) => Promise<string>;
 }
@@ -39,7 +38,7 @@ const fileName = ({ plan, runId }: RunState, ending: string): string =>
   `${plan.title.replace(/[^a-z0-9]+/gi, '-').slice(0, 60)}-${runId}${ending}`;
 
 /** The diffs of a plan: `deploy-redis-gomaz-zihos.diff`. `suffix` tells the later plans of a run apart. */
-export function planFile(state: RunState, suffix: string): TextFile {
+export function planFile(state: RunState, suffix: string): Attachment {
   return {
     name: fileName(state, `${suffix}.diff`),
     read: () => Promise.resolve(cutMiddle(clean(joinDiffs(state)), FILE_BYTES_MAX)),
@@ -73,6 +72,6 @@ async function readLog(engine: Pick<Engine, 'output'>, state: RunState): Promise
 }
 
 /** The log of a run that has ended: `deploy-redis-gomaz-zihos.log`. */
-export function logFile(state: RunState): TextFile {
+export function logFile(state: RunState): Attachment {
   return { name: fileName(state, '.log'), read: (engine) => readLog(engine, state) };
 }

@@ -12,7 +12,7 @@ import type { SlackClients } from '../connection/clients.ts';
 import { resolveTeam, type Workspace } from '../connection/self-check.ts';
 import { classifySlackError } from '../connection/slack-errors.ts';
 import { homeView, type Home, type LinkedRun } from '../views/home.ts';
-import { linkTo } from './messages.ts';
+import { linkTo } from './links.ts';
 
 export interface HomeParts {
   engine: Pick<MonitoredEngine, 'alerts' | 'runs' | 'messageRefs' | 'throttle'>;
@@ -53,7 +53,10 @@ async function readShared({ engine, clock, workspace }: HomeParts) {
   const change = newest.find(
     ({ plan, previewOnly, status }) => status === 'ended' && !previewOnly && plan.steps.some(isChange),
   );
-  const linked = async (run: RunState): Promise<LinkedRun> => ({ run, link: await linkTo(engine, workspace.url, run) });
+  const linked = async (run: RunState): Promise<LinkedRun> => ({
+    run,
+    link: await linkTo(engine.messageRefs, workspace.url, run.runId),
+  });
   const now = new Date(clock.nowMs()).toISOString();
   const isWaiting = ({ status }: RunState) => status === 'waiting-approval' || status === 'paused';
   return {

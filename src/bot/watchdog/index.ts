@@ -1,4 +1,5 @@
 import type { BotConfig } from '../../config/index.ts';
+import { systemClock } from '../../core/clock.ts';
 import { repeat } from '../../core/repeat.ts';
 import { createRedact } from '../../core/secret.ts';
 import type { Closer } from '../../jobs/index.ts';
@@ -6,8 +7,7 @@ import { watchMonitor } from '../../monitoring/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
 import { secretsIn } from '../../process/lifecycle.ts';
 import { boltLogger, createClients } from '../connection/clients.ts';
-import { slackError } from '../connection/slack-errors.ts';
-import { slackMessage } from '../views/slack-message.ts';
+import { deliverNow } from '../delivery/deliver.ts';
 import { createDatabaseWatch } from './database.ts';
 import { createPager, type PagerParts } from './pager.ts';
 
@@ -17,14 +17,12 @@ interface WatchdogParts extends Pick<PagerParts, 'engine' | 'rules' | 'workspace
   config: BotConfig;
 }
 
-/** Without the shared rate limits and message refs, which are in Redis. */
+/** Posts in the ops channel without using Redis. */
 async function postDirectly({ config, logger }: WatchdogParts, message: Message): Promise<void> {
   const { slack, opsChannel: channel } = config;
   if (channel === undefined) return;
-  const { posting } = createClients({ token: slack.botToken, apiUrl: slack.apiUrl, logger: boltLogger(logger) });
-  await posting.chat.postMessage({ channel, ...slackMessage(message) }).catch((error: unknown) => {
-    throw slackError('confirm a message', error);
-  });
+  const clients = createClients({ token: slack.botToken, apiUrl: slack.apiUrl, logger: boltLogger(logger) });
+  await deliverNow({ clients, logger, clock: systemClock }, [{ kind: 'shared', channel }], message);
 }
 
 /** Watches the monitor and Redis, and sends pages and heartbeats. None of these waits for another, or for Slack. */

@@ -11,7 +11,7 @@ import {
 } from '../../monitoring/index.ts';
 import { BACKUP } from '../../modules/backup/index.ts';
 import { formatPage, listDueAlerts } from '../../presenters/page.ts';
-import { linkTo } from '../reporters/messages.ts';
+import { linkTo } from '../reporters/links.ts';
 import { postText } from './post.ts';
 
 const PAGE_EVERY_MS = 5 * 60_000;
@@ -62,7 +62,7 @@ async function isMonitoring({ engine }: PagerParts): Promise<boolean> {
 async function buildPage({ engine, workspaceUrl, redact }: PagerParts, due: readonly Alert[]): Promise<string> {
   const linked = due.map(async (alert) => ({
     alert,
-    link: await linkTo(engine.alerts, workspaceUrl(), { runId: alert.id }),
+    link: await linkTo(engine.alerts.messageRefs, workspaceUrl(), alert.id),
   }));
   return formatPage(await Promise.all(linked), engine.nowMs(), redact);
 }

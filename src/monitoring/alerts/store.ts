@@ -3,7 +3,7 @@ import { parseJson } from '../../core/json.ts';
 import { KEPT_DAYS } from '../../jobs/run/expiry.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../../jobs/store/idempotency-keys.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
-import { openMessageRefs, type MessageRefs } from '../../jobs/store/message-refs.ts';
+import { openMessageRefs, type MessageRefs } from '../../jobs/outbox/message-refs.ts';
 import { withRedisErrors, requireReplicas } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 import { reduceAlerts, type AlertInput, type Reduced } from './reduce.ts';

@@ -104,7 +104,7 @@ describe('rate limit', () => {
     expect(await editMany()).toBe(45);
     pass(60_000);
     expect(await editMany()).toBe(5);
-    rateLimits.answered({ kind: 'edit' });
+    rateLimits.answered({ kind: 'edit', message: 'm' });
     expect(await editMany()).toBe(0);
     pass(60_000);
     expect(await editMany()).toBe(1);
@@ -156,7 +156,7 @@ describe('rate limit', () => {
             pass(waitMs);
             expect(await rateLimits.edit(`m${message}`, urgent)).toBe(0);
           }
-          rateLimits.answered({ kind: 'edit' });
+          rateLimits.answered({ kind: 'edit', message: 'm' });
           allowed.push(nowMs());
           const minute = allowed.filter((at) => at > nowMs() - 60_000);
           expect(minute.length).toBeLessThanOrEqual(SLACK_LIMITS.editsPerMinute);

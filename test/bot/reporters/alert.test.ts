@@ -3,6 +3,7 @@ import type { Message } from '../../../sandbox/slack/index.ts';
 import { SILENCE_MODAL } from '../../../src/bot/views/modals.ts';
 import { POLICY_SUBJECT, watchCondition } from '../../../src/monitoring/index.ts';
 import { REPORTED_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { openAlertBench, until } from '../alert-bench.ts';
@@ -15,9 +16,9 @@ beforeAll(async () => {
 afterAll(() => redis.stop());
 afterEach(() => bench.close());
 
-/** A note in the alert's thread, once it shows this. */
-const noteWith = (alert: Message, text: string) =>
-  bench.slack.waitFor(() => bench.thread(alert).find((note) => readable(note).includes(text)));
+/** A reply in the alert's thread, once it shows this. */
+const replyWith = (alert: Message, text: string) =>
+  bench.slack.waitFor(() => bench.thread(alert).find((reply) => readable(reply).includes(text)));
 
 describe('An alert of Alertmanager', () => {
   beforeEach(async () => {
@@ -40,16 +41,16 @@ describe('An alert of Alertmanager', () => {
     for (const [index, key] of ['DiskFull', 'HighLoad', 'LowMemory'].entries()) await report(key, 'fail', 3 - index);
     await bench.startOne();
     const alert = await bench.message('am-node-1');
-    expect(readable(await noteWith(alert, 'LowMemory'))).toContain('HighLoad');
+    expect(readable(await replyWith(alert, 'LowMemory'))).toContain('HighLoad');
     await report('ClockSkew', 'fail', 0);
-    expect(readable(await noteWith(alert, 'ClockSkew'))).not.toContain('LowMemory');
+    expect(readable(await replyWith(alert, 'ClockSkew'))).not.toContain('LowMemory');
   });
 
   it('shows a critical alert as critical to whoever acknowledged an earlier one', async () => {
     await report('DiskFull', 'fail', 1);
     await bench.engine.alerts.acknowledge('am-node', { person: { id: 'olga', name: 'Olga' }, interaction: 'ack' });
     await report('HighLoad', 'fail', 0);
-    expect(readable(await noteWith(await bench.message('am-node-1'), 'New since you'))).toContain(':red_circle:');
+    expect(readable(await replyWith(await bench.message('am-node-1'), 'New since you'))).toContain(':red_circle:');
   });
 
   it('is closed with the name of what expired, not of what was resolved', async () => {
@@ -70,10 +71,10 @@ describe('An alert in the ops channel', () => {
   it('is one message with the failed checks in its thread, edited until it says how long the alert lasted', async () => {
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail', ckquorum: 'pass' });
     const opened = await bench.message('redis-1');
-    expect(readable(await noteWith(opened, 'one-primary says fail'))).not.toContain('ckquorum');
+    expect(readable(await replyWith(opened, 'one-primary says fail'))).not.toContain('ckquorum');
 
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail', ckquorum: 'fail' });
-    await noteWith(opened, '2 of 18 checks failed');
+    await replyWith(opened, '2 of 18 checks failed');
     expect(bench.thread(opened)).toHaveLength(1);
 
     await bench.repeatedly(3, 'redis', { 'one-primary': 'pass', ckquorum: 'pass' });
@@ -153,6 +154,20 @@ describe('An alert in the ops channel', () => {
     expect(bench.alertMessages()).toHaveLength(1);
   });
 
+  it('goes on in the messages that version 1.0.0 has posted', async () => {
+    await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
+    const opened = await bench.message('redis-1');
+    const checks = await replyWith(opened, 'one-primary says fail');
+    await bench.closeBot();
+    const key = createKeys(bench.prefix).alertMessageRefs('redis-1');
+    const stored = { root: opened.ts, ts: opened.ts, channel: opened.channel, 'note-checks': checks.ts };
+    await bench.logs.redis.multi().del(key).hset(key, stored).exec();
+    await bench.startOne();
+    await bench.repeatedly(3, 'redis', { 'one-primary': 'fail', ckquorum: 'fail' });
+    expect((await replyWith(opened, '2 of 18 checks failed')).ts).toBe(checks.ts);
+    expect(bench.alertMessages()).toHaveLength(1);
+  });
+
   it("is no longer shown as silenced after the bot died without Slack's answer to that edit", async () => {
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     await bench.message('redis-1');
@@ -194,9 +209,9 @@ describe('An alert that nobody acknowledges', () => {
     bench = await openAlertBench(redis, { alertRules: { escalateAfter: 1, onCall: ['S0ONCALL'] } });
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     const opened = await bench.message('redis-1');
-    await noteWith(opened, '<!subteam^S0ONCALL>');
+    await replyWith(opened, '<!subteam^S0ONCALL>');
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
-    expect(bench.thread(opened).filter((note) => readable(note).includes('<!subteam^S0ONCALL>'))).toHaveLength(1);
+    expect(bench.thread(opened).filter((reply) => readable(reply).includes('<!subteam^S0ONCALL>'))).toHaveLength(1);
   });
 });
 
@@ -223,7 +238,7 @@ describe('An alert that was escalated and acknowledged while no bot ran', () => 
     await bench.store.apply('redis', { type: 'acknowledge', at, person: { id: 'olga', name: 'Olga' } });
     await bench.startOne();
     const opened = await bench.message('redis-1');
-    await noteWith(opened, 'checks failed');
+    await replyWith(opened, 'checks failed');
     await bench.repeatedly(3, 'redis', { 'one-primary': 'pass' });
     await bench.message('redis-1', (text) => text.includes('Resolved after'));
     expect(bench.thread(opened)).toHaveLength(1);

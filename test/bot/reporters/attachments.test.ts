@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { sha256 } from '../../../src/core/hash.ts';
 import type { RunEvent } from '../../../src/jobs/index.ts';
+import { changeDelivery } from '../../helpers/slack/delivery.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { openBench } from '../report-bench.ts';
 import * as runs from '../runs.ts';
@@ -111,8 +112,10 @@ describe('an upload', () => {
 
   it('happens once when the bot was killed before it could store that', async () => {
     const bench = await uploaded(() => undefined);
-    const stored = bench.engine.stored.get(RUN) ?? {};
-    bench.engine.stored.set(RUN, { ...stored, 'note-result': `posting:${bench.clock.nowMs()}`, noted: '0' });
+    const { messageRefs } = bench.engine;
+    const { posts } = await messageRefs.load(RUN);
+    const result = { status: 'pending', sinceMs: bench.clock.nowMs(), isCallOver: false, attempts: 1 } as const;
+    await changeDelivery(messageRefs, RUN, { posts: { ...posts, result }, version: 0 });
     await bench.settle();
     expect(shared(bench)).toHaveLength(1);
   });

@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { Queue } from 'bullmq';
 import { Redis } from 'ioredis';
 import { saveLatestResults, writeMonitored } from '../../../src/monitoring/alerts/latest-results.ts';
-import { createKeys } from '../../../src/jobs/store/keys.ts';
+import { findPosted } from '../../../src/jobs/index.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { keyIn, readable } from '../../helpers/slack/messages.ts';
@@ -32,7 +32,6 @@ function openTurn() {
   });
   const delayed = async () => (await queue.getDelayed())[0];
   return {
-    redis,
     come: async () => (await until(delayed, 'the turn that waits')).promote(),
     /** Resolves when that job is over, done or given up. */
     over: () =>
@@ -43,7 +42,7 @@ function openTurn() {
   };
 }
 
-const digests = () => bench.slack.messages('#ops').filter((one) => keyIn(one).key === 'digest');
+const digests = () => bench.slack.messages('#ops').filter((one) => keyIn(one).key === 'digest-0');
 
 describe('The daily digest', () => {
   it('is posted once, although two bots run, the answer to its post was lost and its job is repeated', async () => {
@@ -58,9 +57,8 @@ describe('The daily digest', () => {
     await turn.come();
     await bench.slack.waitFor(() => digests().length > 0);
     const posted = async () => {
-      const [key] = await turn.redis.keys(createKeys(bench.prefix).digestMessageRefs('*').replace('{', '\\{'));
-      const root = key === undefined ? null : await turn.redis.hget(key, 'root');
-      return root === digests()[0]?.ts;
+      const delivery = await bench.engine.digests.messageRefs.load(digests().map(keyIn)[0]?.run ?? '');
+      return findPosted(delivery)?.ts === digests()[0]?.ts;
     };
     await until(posted, 'the post that was found again');
     await turn.over();

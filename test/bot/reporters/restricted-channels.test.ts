@@ -2,7 +2,6 @@ import { describe, expect, it } from '@jest/globals';
 import type { Fault, Message, SlackSandbox } from '../../../sandbox/slack/index.ts';
 import { isCollapsed, readable } from '../../helpers/slack/messages.ts';
 import { openBot } from '../bench.ts';
-import { createFakeEngine } from '../fake-engine.ts';
 import { openBench } from '../report-bench.ts';
 import * as runs from '../runs.ts';
 
@@ -102,11 +101,9 @@ describe('a run in a restricted channel', () => {
 
 describe('an export of the audit log in a restricted channel', () => {
   it('comes as a direct message', async () => {
-    const engine = createFakeEngine();
-    engine.alerts = { ...engine.alerts, messageRefs: engine.messageRefs };
     const exported = { title: 'Audit log', since: '2026-03-01T13:00:00.000Z', lines: ['{}'], isCut: false };
     const execute = () => Promise.resolve({ kind: 'audit-export' as const, ...exported });
-    const { slack, operator, waitForReply } = await openBot({ engine, execute });
+    const { slack, operator, waitForReply } = await openBot({ execute });
     restrict(slack, 'C0OPS', THREAD_ONLY);
     await operator.command('#ops', '/keybuzz', 'audit export');
     await waitForReply('operator', 'Exported 1 event');

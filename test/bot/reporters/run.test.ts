@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { DAY_MS } from '../../../src/core/clock.ts';
 import { isCollapsed, readable, findRootMessages } from '../../helpers/slack/messages.ts';
 import { openBench } from '../report-bench.ts';
 import * as runs from '../runs.ts';
@@ -20,22 +21,22 @@ describe('reporter', () => {
   });
 
   it('ends with one line in the run message, an answered request and the result, all without buttons', async () => {
-    const { engine, settle, root, thread, notes } = await openBench();
+    const { engine, settle, root, thread, replies } = await openBench();
     engine.append(RUN, ...runs.WAITING);
     await settle();
     engine.append(RUN, ...runs.SUCCEEDED.slice(runs.WAITING.length));
     await settle();
-    expect(await notes()).toEqual(DONE);
+    expect(await replies()).toEqual(DONE);
     const [, request] = thread();
     for (const message of [root(), request]) expect(isCollapsed(message)).toBe(true);
     expect(readable(request)).toContain('by <@UAPPROVER>');
   });
 
   it('asks in the channel what to do about a failure, with its reason and fix', async () => {
-    const { slack, engine, settle, thread, notes } = await openBench();
+    const { slack, engine, settle, thread, replies } = await openBench();
     engine.append(RUN, ...runs.PAUSED);
     await settle();
-    expect((await notes()).at(-1)).toBe('paused-1');
+    expect((await replies()).at(-1)).toBe('paused-1');
     const question = thread().at(-1);
     expect(readable(question)).toContain('port 6379 is held by nginx');
     expect(readable(question)).toContain('Stop nginx on redis-02, then resume.');
@@ -79,17 +80,9 @@ describe('reporter', () => {
   it('shows the end of a short run at once, without an edit before it', async () => {
     const { slack, engine, clock, settle, root } = await openBench();
     const [statusRequested, started, ...rest] = runs.STATUS;
-    const { messageRefs } = engine;
-    const save = messageRefs.save.bind(messageRefs);
     engine.append(RUN, ...(statusRequested === undefined ? [] : [statusRequested]));
     // The run goes on while its message is posted, and ends while the reporter waits.
-    engine.messageRefs = {
-      ...messageRefs,
-      async save(runId, fields) {
-        await save(runId, fields);
-        if ('root' in fields && started !== undefined) engine.append(RUN, started);
-      },
-    };
+    slack.on('message', () => engine.append(RUN, ...(started === undefined ? [] : [started])));
     const sleep = clock.sleep.bind(clock);
     const sleptMs: number[] = [];
     clock.sleep = (ms, signal) => {
@@ -121,20 +114,24 @@ describe('reporter', () => {
 
   it('edits the message of a longer run two seconds after it was posted', async () => {
     const { slack, engine, clock, settle, root } = await openBench();
-    const { messageRefs } = engine;
-    const save = messageRefs.save.bind(messageRefs);
     engine.append(RUN, runs.statusRequested());
-    engine.messageRefs = {
-      ...messageRefs,
-      async save(runId, fields) {
-        await save(runId, fields);
-        if ('root' in fields) engine.append(RUN, runs.stepStarted('checks'));
-      },
-    };
+    slack.on('message', () => engine.append(RUN, runs.stepStarted('checks')));
     await settle();
     const [edit] = slack.calls('chat.update');
     expect((edit?.atMs ?? 0) - Number(root()?.ts) * 1000).toBeGreaterThanOrEqual(1990);
     expect(clock.sleptMs.length).toBeGreaterThan(10);
+  });
+
+  it('goes on editing after the clock was set back', async () => {
+    const { slack, engine, clock, settle } = await openBench();
+    engine.append(RUN, runs.statusRequested());
+    await settle();
+    await clock.sleep(-DAY_MS);
+    const startMs = clock.nowMs();
+    engine.append(RUN, runs.stepStarted('checks'));
+    await settle();
+    expect(slack.calls('chat.update')).toHaveLength(1);
+    expect(clock.nowMs() - startMs).toBeLessThan(5000);
   });
 
   it('makes no call when nothing has changed', async () => {
@@ -147,7 +144,7 @@ describe('reporter', () => {
   });
 
   it('only waits when it is rate limited', async () => {
-    const { slack, engine, settle, clock, root, notes } = await openBench();
+    const { slack, engine, settle, clock, root, replies } = await openBench();
     slack.fault({ method: 'chat.postMessage', kind: '429', retryAfterS: 30, times: 2 });
     engine.append(RUN, runs.deployRequested());
     expect(await settle()).toBe(0);
@@ -156,12 +153,12 @@ describe('reporter', () => {
     expect(await settle()).toBe(0);
     expect(clock.sleptMs.reduce((sum, ms) => sum + ms, 0)).toBeGreaterThanOrEqual(80_000);
     expect(findRootMessages(slack, RUN)).toHaveLength(1);
-    expect(await notes()).toEqual(DONE);
+    expect(await replies()).toEqual(DONE);
     expect(isCollapsed(root())).toBe(true);
   });
 
   it('posts a new run message when the old one is gone', async () => {
-    const { slack, engine, settle, root, notes } = await openBench();
+    const { slack, engine, settle, root, replies } = await openBench();
     engine.append(RUN, ...runs.WAITING);
     await settle();
     slack.fault({ method: 'chat.update', kind: 'error', error: 'message_not_found' });
@@ -169,11 +166,11 @@ describe('reporter', () => {
     await settle();
     expect(findRootMessages(slack, RUN)).toHaveLength(2);
     expect(isCollapsed(root())).toBe(true);
-    expect(await notes()).toEqual(DONE);
+    expect(await replies()).toEqual(DONE);
   });
 
   it('posts an answered request again when somebody has deleted it', async () => {
-    const { slack, engine, settle, thread, notes } = await openBench();
+    const { slack, engine, settle, thread, replies } = await openBench();
     engine.append(RUN, ...runs.WAITING);
     await settle();
     const [, request] = thread();
@@ -181,7 +178,7 @@ describe('reporter', () => {
     engine.append(RUN, ...runs.SUCCEEDED.slice(runs.WAITING.length));
     await settle();
     expect(findRootMessages(slack, RUN)).toHaveLength(1);
-    expect(await notes()).toEqual(DONE);
+    expect(await replies()).toEqual(DONE);
   });
 
   it('asks again in the ops channel when its own is archived while people decide', async () => {

@@ -15,6 +15,7 @@ import { openMonitoredEngine, type MonitoredEngine } from '../../../src/monitori
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { observation, person } from '../../helpers/played-alerts.ts';
+import { changeDelivery } from '../../helpers/slack/delivery.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
 let redis: PrivateRedis;
@@ -104,7 +105,8 @@ describe('The pager', () => {
 
   it('pages once for a flapping alert, and sends heartbeats again when it is acknowledged', async () => {
     const look = openPager();
-    await engine.alerts.messageRefs.save('test-1', { channel: 'C0OPS', ts: '1.2' });
+    const root = { status: 'posted', channel: 'C0OPS', ts: '1.2', postedAtMs: 0 } as const;
+    await changeDelivery(engine.alerts.messageRefs, 'test-1', { posts: { root } });
     for (let times = 0; times < 3; times += 1) {
       await reportTest('pass');
       await reportTest('fail');

@@ -5,6 +5,7 @@ import { openMonitoredEngine, type MonitoredEngine } from '../../../src/monitori
 import { countReplicas } from '../../../src/jobs/store/redis.ts';
 import { until } from '../../fleet/host/process.ts';
 import { freshPrefix } from '../../helpers/redis.ts';
+import { changeDelivery } from '../../helpers/slack/delivery.ts';
 import { startSentinelRedis, type SentinelRedis } from '../../helpers/sentinel.ts';
 
 const NOT_REPLICATED = { code: 'KEYBUZZ_REDIS_NOT_REPLICATED' };
@@ -36,8 +37,8 @@ describe('behind Sentinel', () => {
     const writes: ((key: string) => Promise<unknown>)[] = [
       (key) => engine.persistInteraction({ ...CLICK, key }),
       () => engine.alerts.report('am-disk', TOLD),
-      () => engine.messageRefs.save('lusab-babad', { root: 'posting:1' }),
-      () => engine.alerts.messageRefs.save('am-disk-1', { root: 'posting:1' }),
+      () => changeDelivery(engine.messageRefs, 'lusab-babad'),
+      () => changeDelivery(engine.alerts.messageRefs, 'am-disk-1'),
       (reason) =>
         engine
           .lock('redis', { person, reason, interaction: `lock ${reason}` })
@@ -52,7 +53,7 @@ describe('behind Sentinel', () => {
   });
 
   it('no write succeeds until both replicas confirm it, since Sentinel may promote either; one that hangs does not count', async () => {
-    const save = () => engine.messageRefs.save('lusab-babad', { root: 'posting:2' });
+    const save = () => changeDelivery(engine.messageRefs, 'lusab-babad');
     const master = new Redis({ port: guarded.port });
     await until('both follow again', 30_000, async () => {
       return countReplicas(await master.info('replication')) === 2 || undefined;

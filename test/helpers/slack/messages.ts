@@ -1,5 +1,5 @@
 import type { Message, SlackSandbox } from '../../../sandbox/slack/index.ts';
-import type { Note } from '../../../src/bot/reporters/run-thread.ts';
+import type { RunReply } from '../../../src/bot/reporters/run-thread.ts';
 import type { ActionId } from '../../../src/presenters/message/actions.ts';
 
 type Channels = Pick<SlackSandbox, 'messages' | 'thread'>;
@@ -38,11 +38,11 @@ export function messageWith(slack: Channels, runId: string, action: ActionId): M
   return findMessages(slack, runId).findLast((message) => readable(message).includes(`"keybuzz_${action}"`));
 }
 
-/** The keys of the notes in a run's thread, in order. A file has no metadata: its name says which of `notes` it is. */
-export function noteKeys(slack: Channels, runId: string, notes: readonly Pick<Note, 'key' | 'file'>[]): string[] {
+/** The keys of the replies in a run's thread, in order. A file has no metadata: its name says which of `replies` it is. */
+export function replyKeys(slack: Channels, runId: string, replies: readonly RunReply[]): string[] {
   return findMessages(slack, runId).flatMap((message) => {
     const [file] = message.files ?? [];
-    if (file !== undefined) return [notes.find((note) => note.file?.name === file.name)?.key ?? file.name];
+    if (file !== undefined) return [replies.find((reply) => reply.file?.name === file.name)?.key ?? file.name];
     const { key } = keyIn(message);
     return key.startsWith('note-') ? [key.slice('note-'.length)] : [];
   });

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Delivery, Message, SlackSandbox } from '../../../sandbox/slack/index.ts';
 import { viewRun } from '../../../src/commands/index.ts';
 import { CONFIRM_MODAL } from '../../../src/bot/views/modals.ts';
-import type { Engine, RunState } from '../../../src/jobs/index.ts';
+import { findPosted, type Engine, type RunState } from '../../../src/jobs/index.ts';
 import type { ActionId } from '../../../src/presenters/message/actions.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
 import { until } from '../../fleet/host/process.ts';
@@ -39,8 +39,8 @@ export function describeOutcome(state: RunState): string {
 
 /** Whether Slack shows everything that had happened by this state, by what the bot has stored about its messages. */
 async function isReported({ messageRefs }: Pick<Engine, 'messageRefs'>, state: RunState): Promise<boolean> {
-  const { root, noted = '0' } = await messageRefs.load(state.runId);
-  return state.origin.isPrivate === true ? root === 'answered' : Number(noted) >= state.seq;
+  const delivery = await messageRefs.load(state.runId);
+  return state.origin.isPrivate === true ? findPosted(delivery) !== undefined : delivery.version >= state.seq;
 }
 
 /** What people decide with a button, and the status of a run that has it. */

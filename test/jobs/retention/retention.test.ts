@@ -11,6 +11,7 @@ import { inventory } from '../../commands/fakes.ts';
 import { until } from '../../fleet/host/process.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, buildPlan, changeStep, requested } from '../../helpers/runs.ts';
+import { changeDelivery } from '../../helpers/slack/delivery.ts';
 import { stub } from '../../helpers/stub.ts';
 import { openTimeline, type Timeline } from './timeline.ts';
 
@@ -182,7 +183,7 @@ describe('alerts', () => {
   it('of Alertmanager leave nothing but their events once they have expired, even if no bot posts their end', async () => {
     const { redis } = time.store;
     await report('am-job', 'pod', 'fail');
-    await time.alerts.messageRefs.save('am-job-1', { ts: '1' });
+    await changeDelivery(time.alerts.messageRefs, 'am-job-1');
     await report('am-job', 'pod', 'pass');
     await time.passDays(31);
     await time.passDays(0);
@@ -193,7 +194,7 @@ describe('alerts', () => {
   });
 
   it('let message refs without an alert expire, such as those of an export', async () => {
-    await time.alerts.messageRefs.save('audit-1', { file: '1' });
+    await changeDelivery(time.alerts.messageRefs, 'audit-1');
     expect(await time.store.redis.ttl(time.keys.alertMessageRefs('audit-1'))).toBeGreaterThan(0);
   });
 
