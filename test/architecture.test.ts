@@ -100,11 +100,16 @@ describe('the architecture', () => {
 });
 
 describe('docs/development.md', () => {
-  it('quotes the definition of a module as it is', () => {
-    const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-    const [, path = '', quoted = ''] = /This is `(\S+)`.*\n\n```ts\n([^`]+)```/.exec(read('docs/development.md')) ?? [];
-    const definition = read(path);
-    expect(quoted.split(/^ *\/\/ …\n/m).filter((part) => !definition.includes(part))).toEqual([]);
+  const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
+  const guide = read('docs/development.md');
+  const quotes = [...guide.matchAll(/This is `(\S+)`[^\n]*\n\n```(?:ts|bash)\n(.+?)^```$/gms)];
+
+  it('names the file of each piece of code', () => {
+    expect(quotes).toHaveLength(guide.match(/^```(?:ts|bash)$/gm)?.length ?? NaN);
+  });
+
+  it.each(quotes.map(([, path = '', quoted = '']) => [path, quoted]))('quotes %s as it is', (path, quoted) => {
+    expect(quoted.split(/^ *\/\/ …\n/m).filter((part) => !read(path).includes(part))).toEqual([]);
   });
 });
 

@@ -1,0 +1,49 @@
+import { describe, expect, it } from '@jest/globals';
+import { changeVerb, readVerb } from '../../../src/commands/define/run-verbs.ts';
+import { viewRun } from '../../../src/commands/index.ts';
+import { planDisk } from '../../../src/commands/planning/host-status.ts';
+import { Plan } from '../../../src/modules/contract/plan.ts';
+import { RunSimulator } from '../../helpers/run-simulator.ts';
+import { requested } from '../../helpers/runs.ts';
+
+const UNDO = { kind: 'adopt', id: 'adopt', title: 'Forget', risk: 'safe', module: 'redis', isUndo: true };
+
+/** The run of a plan as version 1.0.0 has stored it. */
+function viewStored(fields: object) {
+  const plan = Plan.parse({ title: '', subject: 'redis', module: 'redis', steps: [], locks: [], ...fields });
+  return viewRun(new RunSimulator(requested(plan)).state);
+}
+
+describe('a stored run', () => {
+  it.each([
+    [{ verb: 'deploy' }, 'Deployed redis'],
+    [{ verb: 'drill' }, 'Tested failover of redis'],
+    [{ verb: 'validate' }, 'Validated redis'],
+    [{ verb: 'validate', module: 'backup' }, 'Restore test of redis passed'],
+    [{ verb: 'adopt' }, 'Adopted redis'],
+    [{ verb: 'adopt', steps: [UNDO] }, 'Forgot the adoption of redis'],
+    [{ verb: 'reboot', subject: 'redis-01' }, 'Rebooted redis-01'],
+    [{ verb: 'reboot --hard', subject: 'redis-01' }, 'Hard-reset redis-01'],
+    [{ verb: 'unlock --force' }, 'Unlocked redis'],
+    [{ verb: 'restart', subject: 'shop/api', app: { name: 'api' }, isJudgedByScripts: true }, 'Restarted shop/api'],
+    [{ verb: 'apps', subject: 'apps' }, 'Listed the apps'],
+    [{ verb: 'disk', subject: 'all hosts' }, 'Checked the disks'],
+  ])('gets the words of its command: %j', (fields, done) => {
+    expect(viewStored(fields).words.done).toBe(done);
+  });
+
+  it('gets neutral words if this version lacks its command', () => {
+    expect(viewStored({ verb: 'defragment' }).words.done).toBe('Ran defragment on redis');
+  });
+});
+
+describe('the compiler', () => {
+  const common = { name: 'x', section: 'other', summary: '', examples: [], plan: () => planDisk('') } as const;
+
+  it('refuses a read without an answer, and a change without words', () => {
+    // @ts-expect-error `answer` is missing.
+    expect(readVerb(common).risk).toBe('none');
+    // @ts-expect-error `words` is missing.
+    expect(changeVerb({ ...common, risk: 'safe' }).risk).toBe('safe');
+  });
+});
