@@ -81,6 +81,19 @@ async function buildSnapshot(node: string, home: string): Promise<void> {
   await rm(script);
 }
 
+/** Bundles the program that preinst runs. It is a control file, because preinst runs before any other file is unpacked. */
+async function buildUpgradeCheck(root: string): Promise<void> {
+  await build({
+    entryPoints: [projectFile('packaging/refuse-open-runs.ts')],
+    outfile: join(root, 'DEBIAN/refuse-open-runs.cjs'),
+    bundle: true,
+    minifyWhitespace: true,
+    platform: 'node',
+    define: { 'import.meta.dirname': JSON.stringify(`${PROGRAM_DIRECTORY}/dist`) },
+    logLevel: 'error',
+  });
+}
+
 async function copySystemFiles(root: string): Promise<void> {
   await copy(projectFile('packaging/keybuzz'), join(root, 'usr/bin/keybuzz'));
   for (const unit of await readdir(projectFile('packaging/units'))) {
@@ -123,6 +136,7 @@ export async function buildPackage(options: PackageOptions): Promise<string> {
     await writeFile(join(home, 'package.json'), JSON.stringify({ type: 'module', version }));
     await buildSnapshot(node, home);
     await copySystemFiles(root);
+    await buildUpgradeCheck(root);
     const kibibytes = parseInt(await runProgram('du', ['-sk', root]));
     const fields = `Version: ${version}\nArchitecture: ${architecture}\nInstalled-Size: ${kibibytes}\n`;
     await writeFile(join(root, 'DEBIAN/control'), fields, { flag: 'a' });

@@ -21,6 +21,7 @@ import { withLease } from './locks/lease.ts';
 import { type MaintenanceLocks, openMaintenanceLocks } from './locks/maintenance.ts';
 import { consumeReports, runReports } from './outbox/outbox.ts';
 import type { StartRequest, Management, RunEvent, EventBody } from './run/events.ts';
+import { RUN_FORMAT } from './run/format.ts';
 import { applyEvent, reduce } from './run/reduce.ts';
 import { checkRunId, deriveRunId } from './run/run-id.ts';
 import type { RunState } from './run/state.ts';
@@ -162,7 +163,7 @@ const LOG_BROKEN = { code: 'KEYBUZZ_LOG_BROKEN', fix: "Nothing was started. Chec
 
 /** Appends run.requested under the first run id that is free or already belongs to this interaction. */
 async function appendRequest(store: LogStore, request: StartRequest) {
-  const body: EventBody = { type: 'run.requested', ...request };
+  const body: EventBody = { type: 'run.requested', format: RUN_FORMAT, ...request };
   const [wasRefused] = await Promise.all([openIdempotencyKeys(store).isKnown(request.interaction), store.clock.sync()]);
   for (let round = 0; ; round += 1) {
     const runId = deriveRunId(request.interaction, round);

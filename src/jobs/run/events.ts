@@ -128,6 +128,8 @@ const stepHost = { step: z.string(), host: z.string(), attempt: z.number().int()
 export const EventBody = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('run.requested'),
+    /** `RUN_FORMAT` of the version that planned the run. Version 1.0.0 wrote none. */
+    format: z.number().int().optional(),
     /** The command as typed: `deploy redis`. */
     command: z.string(),
     plan: Plan,
@@ -253,7 +255,7 @@ export type EventBody = z.infer<typeof EventBody>;
 export type Body<T extends EventBody['type']> = Extract<EventBody, { type: T }>;
 
 /** What `execute` hands over once a command is parsed, authorised and planned. */
-export type StartRequest = Omit<Body<'run.requested'>, 'type'>;
+export type StartRequest = Omit<Body<'run.requested'>, 'type' | 'format'>;
 
 /** An event as stored in the log. */
 export const RunEvent = z.object({

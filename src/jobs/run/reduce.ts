@@ -64,6 +64,7 @@ function start(runId: string, event: RunEvent): RunState {
     runId,
     seq: event.seq,
     head: event.hash,
+    format: body.format,
     status: body.plan.steps.some(isChange) ? 'previewing' : 'running',
     command: body.command,
     plan: body.plan,

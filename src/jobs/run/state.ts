@@ -88,6 +88,8 @@ export interface RunState {
   /** Sequence number and hash of the last event: the head people compare. */
   seq: number;
   head: string;
+  /** `RUN_FORMAT` of the version that planned the run. It is undefined for version 1.0.0. */
+  format?: number | undefined;
   status: RunStatus;
   command: string;
   plan: Plan;

@@ -17,6 +17,7 @@ import { decideRights } from '../run/lost-rights.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { decide, isNext, listDueLocks, type NextAction } from '../run/decide.ts';
 import type { EventBody } from '../run/events.ts';
+import { decideFormat } from '../run/format.ts';
 import { currentStage } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
 import { askChecks, askUntilPassing, notPassing, listPassing, sentenceOfChecks } from '../steps/checks.ts';
@@ -49,7 +50,9 @@ function getStep(state: RunState, id: string): Step {
 }
 
 function decideNext({ store, findLostRights }: WorkerContext, state: RunState): NextAction {
-  return (findLostRights && decideRights(state, findLostRights)) ?? decide(state, store.clock.nowMs());
+  return (
+    decideFormat(state) ?? (findLostRights && decideRights(state, findLostRights)) ?? decide(state, store.clock.nowMs())
+  );
 }
 
 /** Appends `bodies`, unless the next action of the run is no longer `action`. */

@@ -164,7 +164,7 @@ ls hack*`;
     expect(await real.asRoot(script)).toBe('hack.cjs');
   });
 
-  it('keeps a paused run through an upgrade, and then resumes it', async () => {
+  it('refuses an upgrade while a run is paused, and upgrades once that run has ended', async () => {
     await sh(real, 'haproxy-01', BREAK_DOCKER);
     const paused = await real.run('deploy redis');
     if (typeof paused === 'string') throw new Error(paused);
@@ -172,13 +172,17 @@ ls hack*`;
     const readPids = async () =>
       (await real.asRoot('systemctl show -P MainPID keybuzz-{redis,worker,bot}')).split(/\s+/);
     const before = await readPids();
+    const upgrade = `${APT_INSTALL} ${await deliverPackage('1.0.1')}`;
 
-    await sh(real, BASTION, `${APT_INSTALL} ${await deliverPackage('1.0.1')}`);
-    expect(await real.asRoot('keybuzz --version')).toBe('1.0.1');
-    expect((await readPids()).map((pid) => before.includes(pid))).toEqual([true, false, false]);
+    expect(await real.asRoot(upgrade)).toContain(`${paused.runId} (deploy redis) is paused`);
+    expect([await real.asRoot('keybuzz --version'), await readPids()]).toEqual(['1.0.0', before]);
     await sh(real, 'haproxy-01', 'rm /usr/local/bin/docker');
     expect(await real.type(`resume ${paused.runId}`)).toMatch(/^ok/);
     expect(await sh(real, 'haproxy-01', `cat ${ENTRY_FILE}`)).toContain('role:master');
+
+    await sh(real, BASTION, upgrade);
+    expect(await real.asRoot('keybuzz --version')).toBe('1.0.1');
+    expect((await readPids()).map((pid) => before.includes(pid))).toEqual([true, false, false]);
   });
 
   it('moves the Redis of version 1.0.0 to a Unix socket in an upgrade, with new passwords and all runs', async () => {

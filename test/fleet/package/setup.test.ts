@@ -6,6 +6,7 @@ import { generateSshKey } from '../../../sandbox/ssh-key.ts';
 import { sh } from '../backup/backups.ts';
 import { operate, type Orchestrated } from '../backup/orchestrator.ts';
 import { openFleet } from '../host/fleet.ts';
+import { until } from '../host/process.ts';
 import {
   APT_INSTALL,
   BASTION,
@@ -72,6 +73,12 @@ afterAll(async () => {
 const attempt = (command: string) => real.asRoot(`set +e; ${command}; echo "exit $?"`);
 const withUrls = () => `${SUDO} SLACK_API_URL=${slack.apiUrl} HCLOUD_ENDPOINT=${hetzner.endpoint}`;
 const startOver = () => sh(real, BASTION, FORGET);
+
+describe('an upgrade', () => {
+  it('needs no Redis before the first setup', async () => {
+    expect(await attempt(`dpkg -i ${deb}`)).toMatch(/Next: sudo keybuzz setup.*exit 0$/s);
+  });
+});
 
 describe('setup changes nothing', () => {
   it.each([
@@ -190,6 +197,30 @@ sed -i 's|^KEYBUZZ_KNOWN_HOSTS=.*|KEYBUZZ_KNOWN_HOSTS=/srv/ssh/known_hosts|' /et
     expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
     expect(await tryKey(real, '/root/key', 'redis-01', 'redis-02')).toContain('Permission denied');
     await sh(real, BASTION, `rm ${platform}; ${UNATTENDED}`);
+  });
+
+  it('refuses an upgrade before it unpacks while a run is open, and names the run', async () => {
+    await sh(real, BASTION, 'systemctl stop keybuzz-worker');
+    const [, run] = /runs (\S+)$/.exec(await real.asRoot(`${SUDO} keybuzz services redis-01 --detach`)) ?? [];
+    const inspect = `${DESCRIBE_INSTALLATION}; stat -c %i /usr/lib/keybuzz/dist/cli.js; dpkg -s keybuzz`;
+    const before = await real.asRoot(inspect);
+    const refusal = await attempt(`dpkg -i ${deb}`);
+    expect(refusal).toContain(`${run} (services redis-01) is under way`);
+    expect(refusal).toMatch(/exit 1$/);
+    expect(await real.asRoot(inspect)).toBe(before);
+    await sh(real, BASTION, UNATTENDED);
+    await until(
+      'the end of the run',
+      60_000,
+      async () => (await real.type(`runs ${run}`)).startsWith('ok') || undefined,
+    );
+  });
+
+  it('refuses an upgrade while Redis is down, unless it is forced', async () => {
+    const refusal = await attempt(`systemctl stop keybuzz-redis; dpkg -i ${deb}`);
+    expect(refusal).toMatch(/unknown whether a run is open.*KEYBUZZ_FORCE_UPGRADE=1.*exit 1$/s);
+    const forced = await attempt(`${SUDO} KEYBUZZ_FORCE_UPGRADE=1 ${APT_INSTALL} --reinstall ${deb}`);
+    expect(forced).toMatch(/KeyBuzz is set up.*exit 0$/s);
   });
 
   it('leaves a stopped KeyBuzz stopped in an upgrade', async () => {
