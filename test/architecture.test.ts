@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
+import { MODULES } from '../src/modules/index.ts';
 import { findViolations, faultsOfSize, listImports, type SourceFile } from './helpers/architecture.ts';
 import { unprovenIn } from './modules/evaluation/rules.ts';
 import { allScripts } from './modules/evaluation/scripts.ts';
@@ -50,6 +51,35 @@ describe('the architecture', () => {
         .map((target) => `${path} imports ${target}`),
     );
     expect(reached).toEqual([]);
+  });
+
+  it('lets only `feed` add checks to alerts or remove them', () => {
+    const feeding = files.filter(({ text }) => /type: '(observed|forget|expire)',/.test(text));
+    expect(feeding.map(({ path }) => path)).toEqual(['src/monitoring/alerts/feed.ts']);
+  });
+
+  it('lets no source of alerts read a clock, keep a timer or change alerts by itself', () => {
+    const forbidden =
+      /Date\.now|new Date\(\)|\bclock\.|\.now\(|\brepeat\(|setInterval|\.apply\(|\/feed\.ts|\.acknowledged/;
+    const sources = sourceFiles('src/monitoring/sources');
+    expect(sources.filter(({ text }) => forbidden.test(text)).map(({ path }) => path)).toEqual([]);
+  });
+
+  it('lists every source of alerts, so that its paging rule and its title apply', () => {
+    const sources = sourceFiles('src/monitoring/sources');
+    const index = sources.find(({ path }) => path.endsWith('/index.ts'))?.text ?? '';
+    const names = files.flatMap(
+      ({ text }) => text.match(/(?<=^export (?:const|function) )\w+(?=.*: (?:Alert|Monitor)Source\b)/gm) ?? [],
+    );
+    expect(names).toContain('diskSource');
+    expect(names.filter((name) => !index.includes(name))).toEqual([]);
+  });
+
+  it('names no module in src/monitoring: a module says what is special about it', () => {
+    const names = MODULES.map(({ name }) => name).join('|');
+    // `Pick<…, 'inventory'>` names a property, and `role === 'k3s'` a role of the inventory.
+    const naming = new RegExp(`(?<!role === |Pick<.*)'(${names})'|_MODULE\\b(?<!PER_MODULE)|modules/(${names})/`);
+    expect(sourceFiles('src/monitoring').flatMap(({ path, text }) => (naming.test(text) ? path : []))).toEqual([]);
   });
 
   it('has no circle of imports', () => {

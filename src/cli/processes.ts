@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { ConnectionHealth } from '../bot/connection/socket-mode.ts';
-import { watchPolicy, windowFreeze } from '../commands/index.ts';
+import { windowFreeze } from '../commands/index.ts';
 import { openCommands, openConfiguredPolicy } from '../commands/open.ts';
+import { policyErrorSentence } from '../commands/policy/file.ts';
 import { findLostRights } from '../commands/policy/run-rights.ts';
 import { createRemoteExecute } from '../commands/remote.ts';
 import {
@@ -155,7 +156,7 @@ export async function runWorker(): Promise<number> {
       userKnownHostsFile: ssh.userKnownHostsFile,
       findLostRights: (state) => findLostRights(policyFile.current(), state),
       window: (nowMs) => windowFreeze(policyFile.current(), nowMs),
-      watch: (alerts) => watchPolicy({ alerts, policyFile, machine: hostname(), warn: warnOn(log) }),
+      findPolicyError: () => policyErrorSentence(policyFile.error()),
       warn: warnOn(log),
       trace: (what, fields) => log.info(fields, what),
     });

@@ -1,5 +1,5 @@
 import { openCommands } from '../commands/open.ts';
-import { watchCodes, watchPolicyVersions } from '../commands/policy/watch.ts';
+import { pollCodes, watchPolicyVersions } from '../commands/policy/watch.ts';
 import { answerRequest } from '../commands/remote.ts';
 import type { CommandConfig } from '../config/index.ts';
 import { serveRequests } from '../jobs/store/command-channel.ts';
@@ -11,10 +11,10 @@ export async function serveCommands(config: CommandConfig, log: Log): Promise<St
   const { engine, execute, policy } = await openCommands({ config, warn });
   const channel = { endpoint: config.redis, prefix: config.redisPrefix, warn };
   const stop = serveRequests(channel, (request) => answerRequest(execute, log, request));
-  const unwatch = watchCodes(engine, policy, { warn, everyMs: config.sweepMs });
+  const stopPolling = pollCodes(engine, policy, config.sweepMs);
   const stopAuditing = watchPolicyVersions(engine, policy, { warn, everyMs: config.sweepMs });
   return async () => {
-    await Promise.all([stop(), unwatch(), stopAuditing()]);
+    await Promise.all([stop(), stopPolling(), stopAuditing()]);
     await engine.close();
   };
 }

@@ -118,5 +118,4 @@ export type { Caller, ExecuteDeps, Identity } from './policy/request-context.ts'
 export type { Reply, UsageLine } from '../presenters/reply.ts';
 export { buildGrammar, POLICY_VERBS, viewRun } from './verbs/index.ts';
 export { windowFreeze } from './policy/change-freeze.ts';
-export { watchPolicy } from './policy/watch.ts';
 export { joinWords } from './grammar/tokenizer.ts';

@@ -11,7 +11,7 @@ import type { Approvers } from '../presenters/run/plan.ts';
 import { gatherDigest } from './digest.ts';
 import { createExecute, listGrantedVerbs, type Execute, type Identity } from './index.ts';
 import { findOnCall } from './on-call.ts';
-import { watchPolicyAndFreeze } from './policy/watch.ts';
+import { pollPolicyAndFreeze } from './policy/watch.ts';
 import { openPolicy, type PolicyFile } from './policy/file.ts';
 import type { AlertPolicy, KnownNames } from './policy/schema.ts';
 import { POLICY_VERBS } from './verbs/index.ts';
@@ -76,7 +76,7 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
     alertPolicy: () => policy().alerts,
     findOnCall: (subject) => findOnCall(policy(), subject, { modules: MODULES, inventory }),
     gatherDigest: () => gatherDigest(engine, { modules: MODULES, inventory }),
-    watch: (machine) => watchPolicyAndFreeze({ engine, policyFile, machine, warn }),
+    watch: (machine) => pollPolicyAndFreeze(engine, policyFile, machine),
     rights: {
       mayDecide: (who, state) => mayDecide(policy(), who, state),
       mayRead: (who) => mayRead(policy(), who, { modules: MODULES, inventory }),

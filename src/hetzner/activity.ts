@@ -1,19 +1,19 @@
 import * as z from 'zod';
 import type { ApiSession } from './client.ts';
-import { ListedAction, NamedAnswer, type Intent } from './schemas.ts';
+import { ListedAction, NamedAnswer, type ActionRequest } from './schemas.ts';
 
-/** What was seen of a project, to tell what is new the next time. */
-export const Snapshot = z.object({
+/** How far the activity of a project has been read. The next read reports only what is newer. */
+export const ActivityCursor = z.object({
   /** ID of the newest action of each list; 0 if it had none. */
   newest: z.object({ servers: z.number(), firewalls: z.number() }),
   /** `server 42` -> its name. */
   names: z.record(z.string(), z.string()),
 });
-export type Snapshot = z.infer<typeof Snapshot>;
+export type ActivityCursor = z.infer<typeof ActivityCursor>;
 
-/** The project now, and its actions since an earlier snapshot, oldest first. */
+/** The project now, and its actions since an earlier cursor, oldest first. */
 export interface Activity {
-  snapshot: Snapshot;
+  cursor: ActivityCursor;
   actions: ListedAction[];
 }
 
@@ -30,7 +30,7 @@ async function fetchNewer(api: ApiSession, list: string, after = Infinity): Prom
   }
 }
 
-async function readKind(api: ApiSession, kind: 'server' | 'firewall', before: Snapshot | undefined) {
+async function readKind(api: ApiSession, kind: 'server' | 'firewall', before: ActivityCursor | undefined) {
   const list = `${kind}s` as const;
   const after = before?.newest[list];
   const actions = await fetchNewer(api, list, after);
@@ -43,12 +43,12 @@ async function readKind(api: ApiSession, kind: 'server' | 'firewall', before: Sn
 }
 
 /** Reads what was done to servers and firewalls since `before`; nothing without it. Five requests for up to 100 servers. */
-export async function readActivity(api: ApiSession, before: Snapshot | undefined): Promise<Activity> {
+export async function readActivity(api: ApiSession, before: ActivityCursor | undefined): Promise<Activity> {
   const [servers, firewalls] = await Promise.all([readKind(api, 'server', before), readKind(api, 'firewall', before)]);
   // An action may be on both lists, or on two pages.
   const byId = new Map([...servers.actions, ...firewalls.actions].map((action) => [action.id, action]));
   return {
-    snapshot: {
+    cursor: {
       newest: { servers: servers.newest, firewalls: firewalls.newest },
       names: Object.fromEntries([...servers.names, ...firewalls.names]),
     },
@@ -56,9 +56,9 @@ export async function readActivity(api: ApiSession, before: Snapshot | undefined
   };
 }
 
-/** The one action that an intent accounts for, if it is among these. */
-export function findIntended(
-  { server, command, after }: Intent,
+/** The one action that a request accounts for, if it is among these. */
+export function findRequested(
+  { server, command, after }: ActionRequest,
   actions: readonly ListedAction[],
 ): ListedAction | undefined {
   return actions
@@ -97,8 +97,8 @@ function isRoutine(command: string, name: string, { otherServers, kubernetesNode
 }
 
 /** "Rebuild of backup-01" for each action that is not routine, and for what was deleted or renamed, which needs none. */
-export function describeActivity(before: Snapshot, { snapshot, actions }: Activity, expected: Expected): string[] {
-  const names = { ...snapshot.names, ...before.names };
+export function describeActivity(before: ActivityCursor, { cursor, actions }: Activity, expected: Expected): string[] {
+  const names = { ...cursor.names, ...before.names };
   const nameOf = (key: string) => {
     const name = names[key];
     return name === undefined ? key : key.startsWith('firewall') ? `firewall ${name}` : name;
@@ -113,7 +113,7 @@ export function describeActivity(before: Snapshot, { snapshot, actions }: Activi
     return `${LABELS.get(command) ?? `Action ${command} on`} ${targets.join(' and ')}`;
   });
   const changed = Object.entries(before.names).flatMap(([key, name]) => {
-    const now = snapshot.names[key];
+    const now = cursor.names[key];
     if (now === name || expected.otherServers.includes(nameOf(key))) return [];
     return now === undefined ? `Deletion of ${nameOf(key)}` : `Renaming of ${nameOf(key)} to ${now}`;
   });

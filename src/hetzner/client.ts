@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import type { Secret } from '../core/secret.ts';
 import { suggestFix, HetznerError, isLost } from './errors.ts';
 import { computeWaitMs, readRateLimit, type RateLimit } from './rate-limit.ts';
-import { ActionAnswer, ErrorAnswer, PageAnswer, type Intent } from './schemas.ts';
+import { ActionAnswer, ErrorAnswer, PageAnswer, type ActionRequest } from './schemas.ts';
 
 export interface HetznerSettings {
   token: Secret;
@@ -17,7 +17,7 @@ export interface HetznerSettings {
   /** Timeout for a read with its retries, and for an action to finish, ms. */
   apiTimeoutMs: number;
   /** Awaited before each request for an action on a server. */
-  announce?: ((intent: Intent) => Promise<void>) | undefined;
+  announce?: ((request: ActionRequest) => Promise<void>) | undefined;
 }
 
 /** Shared by all sessions. */
@@ -32,7 +32,7 @@ export interface ApiSession {
   /** Reads all pages of a list. Retries. */
   list<T>(path: string, key: string, schema: z.ZodType<T>, params?: Record<string, string>): Promise<T[]>;
   /** Requests a change and waits until its action has finished. Does not retry: the request may have succeeded. */
-  act(ask: (client: Client) => Promise<unknown>): Promise<void>;
+  act(request: (client: Client) => Promise<unknown>): Promise<void>;
   pause(ms: number): Promise<void>;
 }
 

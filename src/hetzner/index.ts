@@ -1,5 +1,5 @@
 import type { DesiredCloud, FenceWork, PowerWork, ProjectWork } from '../modules/contract/cloud.ts';
-import { readActivity, type Activity, type Snapshot } from './activity.ts';
+import { readActivity, type Activity, type ActivityCursor } from './activity.ts';
 import {
   describeTargetChange,
   resolveOrThrow,
@@ -29,9 +29,9 @@ import type { ServerAnswer } from './schemas.ts';
 /** One Hetzner project. Every method throws HetznerError, or the signal's reason when that aborts. */
 export interface Hetzner {
   listServers(): Promise<ServerAnswer[]>;
-  ask(desired: DesiredCloud, signal: AbortSignal): Promise<CloudCheck[]>;
-  /** What was done to servers and firewalls since an earlier snapshot. */
-  readActivity(before: Snapshot | undefined, signal: AbortSignal): Promise<Activity>;
+  runChecks(desired: DesiredCloud, signal: AbortSignal): Promise<CloudCheck[]>;
+  /** What was done to servers and firewalls since an earlier cursor. */
+  readActivity(before: ActivityCursor | undefined, signal: AbortSignal): Promise<Activity>;
   preview(work: ProjectWork, signal: AbortSignal): Promise<CloudPreview>;
   /**
    * Makes the changes that are still missing; safe to repeat. Throws RefusedError before a change that is not approved.
@@ -134,7 +134,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
   }
   return {
     listServers: () => withApi(new AbortController().signal, readServers),
-    ask: (desired, signal) =>
+    runChecks: (desired, signal) =>
       withApi(signal, async (api) => {
         const [project, records] = await Promise.all([readProject(api), readRecordActions(api, desired)]);
         const { rateLimit } = shared;
@@ -158,9 +158,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
   };
 }
 
-export { describeActivity, findIntended, Snapshot, type Activity } from './activity.ts';
 export type { HetznerSettings } from './client.ts';
 export type { CloudChange, CloudPreview } from './describe-changes.ts';
 export { HetznerError, isLost } from './errors.ts';
 export type { Boot, PowerNote } from './power.ts';
-export { Intent } from './schemas.ts';

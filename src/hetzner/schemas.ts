@@ -31,8 +31,8 @@ export const ActionAnswer = z.object({
 export type ActionAnswer = z.infer<typeof ActionAnswer>;
 
 /** An action that a run is about to request: the server's first one with this command whose ID is above `after`. */
-export const Intent = z.object({ server: z.number(), command: z.string(), after: z.number() });
-export type Intent = z.infer<typeof Intent>;
+export const ActionRequest = z.object({ server: z.number(), command: z.string(), after: z.number() });
+export type ActionRequest = z.infer<typeof ActionRequest>;
 
 const health = readable(
   z.object({ listen_port: z.number().int(), status: z.enum(['healthy', 'unhealthy', 'unknown']).catch('unknown') }),

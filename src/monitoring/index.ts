@@ -1,18 +1,18 @@
-export { openMonitoredEngine, type MonitoredEngine } from './monitored-engine.ts';
-export { alertmanagerWebhook } from './alerts/alertmanager.ts';
-export type { AlertReport } from './alerts/alerts.ts';
-export { reportCondition, watchCondition } from './alerts/condition-alerts.ts';
-export type { LatestResults, Monitored } from './alerts/latest-results.ts';
-export { isRecent, watchMonitor, type AlertRules } from './alerts/monitor-watchdog.ts';
 export type { Observation } from './alerts/alarm-rules.ts';
+export type { AlertRules } from './alerts/feed.ts';
+export type { LatestResults, Monitored } from './alerts/latest-results.ts';
 export {
   HOSTS_SUBJECT,
-  PAGING_SUBJECT,
-  POLICY_SUBJECT,
   findSeverity,
   type Alert,
   type AlertCheck,
   type AlertEvent,
   type SubjectState,
 } from './alerts/state.ts';
+export { startBotMonitoring } from './bot.ts';
 export { dueDay, type DigestTime } from './daily-digest.ts';
+export { openMonitoredEngine, type MonitoredEngine } from './monitored-engine.ts';
+export { listDueAlerts } from './paging.ts';
+export { alertmanagerWebhook } from './sources/alertmanager.ts';
+export { pagerSource } from './sources/conditions.ts';
+export { isRecent } from './sources/watchdog.ts';

@@ -16,7 +16,7 @@ export function openMonitoredEngine(options: EngineOptions): MonitoredEngine {
   const { store, queues } = base;
   return {
     ...openEngine(options, base),
-    alerts: assembleAlerts(store, openAlerts(store, queues, warn), (handle, reporting) =>
+    alerts: assembleAlerts(store, openAlerts(store, queues, warn), warn, (handle, reporting) =>
       consumeReports({ endpoint, store, sweepMs, warn, kind: alertReports(prefix, queues), ...reporting }, handle),
     ),
     digests: openDigests(endpoint, store, warn, sweepMs),

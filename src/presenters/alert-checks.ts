@@ -1,6 +1,6 @@
 import {
   alarming,
-  checkOfWatch,
+  checkOfKey,
   HETZNER_SUBJECT,
   isFromAlertmanager,
   type Alert,
@@ -22,11 +22,11 @@ export const rank = ({ severity }: Pick<AlertCheck, 'severity'>) => (severity ==
 
 /** One result for each check, as in `status`: the sources of backups are watched apart, but often fail for one cause. */
 function mergeSources(results: readonly CheckResult[]): CheckResult[] {
-  const listOf = (key: string) => results.filter(({ check }) => checkOfWatch(check) === checkOfWatch(key));
+  const listOf = (key: string) => results.filter(({ check }) => checkOfKey(check) === checkOfKey(key));
   return results
     .filter((result) => listOf(result.check)[0] === result)
     .map((first) => {
-      const check = checkOfWatch(first.check);
+      const check = checkOfKey(first.check);
       const texts = new Set(listOf(check).map(({ text }) => text));
       return { ...first, check, text: [...texts].join('; '), cause: check === first.check ? first.cause : undefined };
     });

@@ -1,24 +1,15 @@
 import { count, formatDuration, listNames } from '../core/text.ts';
 import {
-  ADOPTION_SUBJECT,
-  DATABASE_SUBJECT,
-  DISK_SUBJECT,
   findSeverity,
-  FREEZE_SUBJECT,
   HETZNER_API_CHECK,
   HETZNER_SUBJECT,
   HOSTS_SUBJECT,
   isFromAlertmanager,
-  KNOWN_HOSTS_SUBJECT,
-  MONITOR_SUBJECT,
-  PAGING_SUBJECT,
-  POLICY_SUBJECT,
-  TEST_SUBJECT,
-  TOTP_SUBJECT,
   type Alert,
   type AlertCheck,
   type SubjectState,
 } from '../monitoring/alerts/state.ts';
+import { findSource } from '../monitoring/sources/index.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import { findCausal, type CheckResult } from '../modules/contract/checks.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';
@@ -48,19 +39,6 @@ export interface AlertView {
   lastChange: LastChange | undefined;
   isAdopted?: boolean;
 }
-
-const TITLES: Readonly<Record<string, string>> = {
-  [MONITOR_SUBJECT]: 'Monitoring has stopped',
-  [DATABASE_SUBJECT]: "KeyBuzz's database has lost its data",
-  [ADOPTION_SUBJECT]: "An adoption is missing in KeyBuzz's database",
-  [DISK_SUBJECT]: "A disk of KeyBuzz's host is almost full or read-only",
-  [PAGING_SUBJECT]: 'Paging is broken',
-  [TEST_SUBJECT]: 'Test alert',
-  [FREEZE_SUBJECT]: 'Change freeze is on',
-  [TOTP_SUBJECT]: 'One-time codes are locked',
-  [POLICY_SUBJECT]: 'policy.yaml is invalid; the previous version still applies',
-  [KNOWN_HOSTS_SUBJECT]: 'known_hosts is invalid; the previous version still applies',
-};
 
 const LISTED_MAX = 10;
 
@@ -143,7 +121,7 @@ function logParts(alert: Alert): Part[] {
 export function causeOfAlert(alert: Alert): Cause {
   const { subject } = alert;
   const checks = listAlarmingChecks(alert);
-  const known = TITLES[subject];
+  const known = findSource(subject)?.title;
   if (known !== undefined) return { mark: 'degraded', headline: known, consequence: checks[0]?.text ?? '' };
   if (subject === HOSTS_SUBJECT) return causeOfHosts(checks);
   if (subject === HETZNER_SUBJECT) return causeAtHetzner(checks);

@@ -14,8 +14,12 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openAlerts } from '../../src/monitoring/alerts/alerts.ts';
 import { CHECK_RULE, type Observation } from '../../src/monitoring/alerts/alarm-rules.ts';
 import { openBase } from '../../src/jobs/engine.ts';
-import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
-import { watchMonitor, type DigestTime } from '../../src/monitoring/index.ts';
+import {
+  openMonitoredEngine,
+  type MonitoredEngine,
+  startBotMonitoring,
+  type DigestTime,
+} from '../../src/monitoring/index.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 import { until as untilGiven } from '../fleet/host/process.ts';
@@ -117,7 +121,12 @@ export async function openAlertBench(
       ...(digest === undefined ? {} : { gatherDigest: () => gatherDigest(engine, { modules: MODULES, inventory }) }),
       ...given,
     });
-    const unwatch = watchMonitor({ engine, logger, rules: () => policy.alerts, everyMs: 100 });
+    const unwatch = startBotMonitoring({
+      engine,
+      warn: (what, err) => logger.warn({ err }, what),
+      rules: () => policy.alerts,
+      everyMs: 100,
+    });
     const close = async () => {
       await unwatch();
       await stop();

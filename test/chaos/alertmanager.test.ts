@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { freePort } from '../../sandbox/redis.ts';
 import { Secret } from '../../src/core/secret.ts';
-import { alertmanagerWebhook } from '../../src/monitoring/alerts/alertmanager.ts';
+import { alertmanagerWebhook } from '../../src/monitoring/sources/alertmanager.ts';
 import { serveHealth, type Health } from '../../src/process/health.ts';
 import { openAlertBench, until } from '../bot/alert-bench.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';

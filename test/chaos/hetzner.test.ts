@@ -79,7 +79,7 @@ async function play(seed: number): Promise<string[]> {
     await until(async () => (await project.check('healthy')).startsWith('pass'), 'all are healthy').catch(
       () => undefined,
     );
-    const answers = await project.hetzner.ask(desiredCloud, new AbortController().signal);
+    const answers = await project.hetzner.runChecks(desiredCloud, new AbortController().signal);
     const names = [...sandbox.world.balancers.values()].map(({ name }) => name).sort();
     const expected = desiredCloud.balancers.map(({ name }) => name).sort();
     const [before, secondDeploy] = [project.changes(), await project.deploy()];

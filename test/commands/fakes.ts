@@ -117,8 +117,9 @@ function fakeAlerts(): MonitoredEngine['alerts'] {
     events: unused,
     tick: unused,
     consume: unused,
-    report: () => Promise.resolve(),
-    forget: () => Promise.resolve(),
+    subjects: unused,
+    feed: ({ subject }) => Promise.resolve(newSubject(subject)),
+    poll: unused,
     acknowledge: (name) =>
       Promise.reject(new CommandError(`Nothing alerts under ${name}.`, { code: 'KEYBUZZ_ALERT_UNKNOWN', fix: '' })),
     silence(name, { person, seconds, reason, mayBeQuiet }) {

@@ -9,7 +9,7 @@ import { HOSTS_SUBJECT } from '../../src/monitoring/alerts/state.ts';
 import { openAlertStore } from '../../src/monitoring/alerts/store.ts';
 import { openBase } from '../../src/jobs/engine.ts';
 import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
-import { monitorOnce, listMonitored } from '../../src/monitoring/monitor/monitor.ts';
+import { monitorOnce, listMonitored } from '../../src/monitoring/monitor.ts';
 import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../src/jobs/audit/management.ts';
@@ -23,6 +23,7 @@ import { summarizePlatform } from '../../src/presenters/platform.ts';
 import { until } from '../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
 import { stub } from '../helpers/stub.ts';
+import { report } from '../monitoring/report.ts';
 
 const OLGA = { id: 'olga', name: 'Olga' };
 const site = createSite();
@@ -249,7 +250,7 @@ describe('A module that is not deployed yet', () => {
         { check: 'exists', answer: count === 0 ? 'fail' : 'pass', ...toValue({ ok: count, of: 4 }), text },
       ],
     });
-    const fake = { modules: [lb], inventory, locks: { list: () => [] }, hetzner: { ask: () => [] } };
+    const fake = { modules: [lb], inventory, locks: { list: () => [] }, hetzner: { runChecks: () => [] } };
     const context = stub<WorkerContext>({ ...fake, store, worker: 'w' });
     const alerts = openAlertStore(store, () => undefined);
     const check = () => monitorOnce(context, alerts, { module: 'lb', everyMs: 1 }, new AbortController().signal);
@@ -272,10 +273,9 @@ describe('An alert about something that is no longer monitored', () => {
     for (const host of fleet.world.values()) if (host.name === 'redis-01') host.isKilled = true;
     await untilGiven(() => readAlert('redis'), 'an alert');
     await close();
-    await engine.alerts.report('am-redis', {
-      observations: [{ key: 'down', answer: 'fail', value: '', text: 'told by others', severity: 'critical' }],
-      isWhole: false,
-    });
+    await report(engine.alerts, 'am-redis', [
+      { key: 'down', answer: 'fail', value: '', text: 'told by others', severity: 'critical' },
+    ]);
     await openWorker([]);
     expect(await engine.alerts.subject('redis')).toMatchObject({ watches: {}, unreachable: {}, suppressedBy: '' });
     expect(await readAlert('redis')).toBeUndefined();
@@ -294,7 +294,7 @@ describe('An alert about something that is no longer monitored', () => {
       severity: 'critical' as const,
     };
     const observations = ['redis-02', 'gone-01'].map((key) => ({ key, ...unreachable }));
-    await engine.alerts.report(HOSTS_SUBJECT, { observations, isWhole: false });
+    await report(engine.alerts, HOSTS_SUBJECT, observations);
     await openWorker();
     const { checks } = await engine.alerts.alert('hosts-1');
     expect(checks['gone-01']).toMatchObject({

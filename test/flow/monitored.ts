@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { openAlertStore } from '../../src/monitoring/alerts/store.ts';
 import type { Base } from '../../src/jobs/engine.ts';
 import { openLocks } from '../../src/jobs/locks/locks.ts';
-import { monitorOnce } from '../../src/monitoring/monitor/monitor.ts';
+import { monitorOnce } from '../../src/monitoring/monitor.ts';
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import type { Module } from '../../src/modules/contract/module.ts';

@@ -136,7 +136,7 @@ it('Checks and sweeps go on after the clock was set back by a day', async () => 
   const queue = new Queue('monitor', { connection: redis, prefix: `{${prefix}}` });
   await queue.upsertJobScheduler('services', { every: 4 * EVERY_MS, startDate: Date.now() + DAY_MS });
   await queue.close();
-  for (const key of [...claims, keys.asking('services')]) await redis.set(key, 'earlier', 'PX', DAY_MS);
+  for (const key of [...claims, keys.monitorLease('services')]) await redis.set(key, 'earlier', 'PX', DAY_MS);
   await openWorker(['services']);
   await untilChecked();
   for (const key of claims) expect(await redis.pttl(key)).toBeLessThan(10_000);

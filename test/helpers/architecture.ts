@@ -37,7 +37,7 @@ const TREE: readonly string[] = [
   'presenters/run',
   'presenters/message',
   'monitoring',
-  'monitoring/monitor',
+  'monitoring/sources',
   'monitoring/alerts',
   'modules',
   'modules/*',

@@ -24,7 +24,7 @@ describe('deploy lb', () => {
   it('creates the four load balancers and the DNS records, and then has nothing left to do', async () => {
     await project.deploy();
     await allHealthy();
-    const checks = await project.hetzner.ask(desiredCloud, new AbortController().signal);
+    const checks = await project.hetzner.runChecks(desiredCloud, new AbortController().signal);
     expect(checks.map(({ id, answer }) => `${id} ${answer}`)).toEqual(
       [
         'api',

@@ -38,7 +38,7 @@ describe("Hetzner's client", () => {
     project = await startProject();
     const secret = 'hcloud-wrong-token-0123456789';
     const hetzner = openHetzner({ ...project.settings, token: new Secret('HCLOUD_TOKEN', secret) });
-    const error = await catchError(hetzner.ask(desiredCloud, NEVER));
+    const error = await catchError(hetzner.runChecks(desiredCloud, NEVER));
     expect(error).toMatchObject({ status: 401, reason: 'unauthorized' });
     expect(error.message).toMatch(/correlation id [0-9a-f]{32}\)/);
     expect(error.fix).toContain('HCLOUD_TOKEN');
@@ -67,7 +67,7 @@ describe("Hetzner's client", () => {
     project = await startProject();
     project.sandbox.fault({ kind: '502', method: 'GET', times: Infinity });
     const hetzner = openHetzner({ ...project.settings, apiTimeoutMs: 60 });
-    const error = await catchError(hetzner.ask(desiredCloud, NEVER));
+    const error = await catchError(hetzner.runChecks(desiredCloud, NEVER));
     expect(error).toMatchObject({ status: 502, reason: 'no_json' });
   });
 
@@ -75,7 +75,7 @@ describe("Hetzner's client", () => {
     project = await startProject();
     project.sandbox.fault({ kind: '502', method: 'GET', path: '/zones', times: Infinity });
     project.sandbox.server('proxysql-01').id = 'none' as unknown as number;
-    await catchError(openHetzner(project.settings).ask(desiredCloud, NEVER));
+    await catchError(openHetzner(project.settings).runChecks(desiredCloud, NEVER));
     const asked = () => project.sandbox.exchanges.filter(({ path }) => path.startsWith('/zones')).length;
     const before = asked();
     const api = openApiSession(project.settings, { rateLimit: undefined }, NEVER);

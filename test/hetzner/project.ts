@@ -67,7 +67,7 @@ export async function startProject(options: Partial<HetznerSandboxOptions> = {})
     plan: async (work) => (await hetzner.preview(work, NEVER)).changes.map(show),
     deploy: async () => (await Promise.all(DEPLOY.map((work) => run(work)))).flat(),
     async check(id) {
-      const found = (await hetzner.ask(desiredCloud, NEVER)).find((one) => one.id === id);
+      const found = (await hetzner.runChecks(desiredCloud, NEVER)).find((one) => one.id === id);
       return `${found?.answer ?? 'none'}: ${found?.text ?? ''}`;
     },
     changes: () => sandbox.exchanges.filter(({ method }) => method !== 'GET').length,

@@ -1,6 +1,5 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { KNOWN_HOSTS_SUBJECT } from '../../src/monitoring/alerts/state.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { causeOfAlert } from '../../src/presenters/alert-messages.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';
@@ -25,7 +24,7 @@ function saveKnownHosts(text: string): void {
 describe('a running worker whose known_hosts gets damaged', () => {
   it('still reaches the hosts, and alerts until the line is corrected', async () => {
     const causes = async () => {
-      const { alert } = await bench.engine.alerts.subject(KNOWN_HOSTS_SUBJECT);
+      const { alert } = await bench.engine.alerts.subject('known-hosts');
       return alert === undefined ? [] : [causeOfAlert(alert)];
     };
     const valid = readFileSync(bench.knownHostsFile, 'utf8');

@@ -1,16 +1,15 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { watchCondition } from '../../src/monitoring/alerts/condition-alerts.ts';
-import { POLICY_SUBJECT } from '../../src/monitoring/alerts/state.ts';
+import { policySource } from '../../src/monitoring/sources/conditions.ts';
 import type { Closer } from '../../src/jobs/index.ts';
 import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import { until } from '../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
 
 const FAULT = 'line 2, people: should be a map.';
-const GONE = 'nobody of that machine tells of it';
-/** More looks than a condition survives without being reported. */
-const MANY_LOOKS = 150;
+const GONE = 'no bot or worker runs on that machine any more';
+/** More polls than a condition survives without being reported. */
+const MANY_POLLS = 150;
 
 describe('A condition that each machine reports itself', () => {
   let redis: PrivateRedis;
@@ -30,27 +29,24 @@ describe('A condition that each machine reports itself', () => {
     for (const close of closers.splice(0).reverse()) await close();
   });
 
-  function watch(machine: string, look: () => string): Closer {
-    const { alerts } = engine;
-    const parts = { alerts, subject: POLICY_SUBJECT, name: `policy.yaml on ${machine}`, severity: 'critical' as const };
-    const warn = (_what: string, error: unknown) => expect(error).toBeUndefined();
-    const close = watchCondition({ ...parts, look, everyMs: 5, warn, gone: GONE });
+  function poll(machine: string, findPolicyError: () => string): Closer {
+    const close = engine.alerts.poll(policySource, { machine, findPolicyError }, 5);
     closers.push(close);
     return close;
   }
 
-  const alert = async () => (await engine.alerts.subject(POLICY_SUBJECT)).alert;
+  const alert = async () => (await engine.alerts.subject('policy')).alert;
 
   it('stays in the alert while the machine reports it, and leaves it afterwards', async () => {
-    let looks = 0;
-    const closeFaulty = watch('a', () => FAULT);
-    watch('b', () => {
-      looks += 1;
+    let polls = 0;
+    const closeFaulty = poll('a', () => FAULT);
+    poll('b', () => {
+      polls += 1;
       return '';
     });
     await until('the alert', 10_000, alert);
-    const from = looks;
-    await until('many looks', 30_000, () => Promise.resolve(looks > from + MANY_LOOKS || undefined));
+    const from = polls;
+    await until('many polls', 30_000, () => Promise.resolve(polls > from + MANY_POLLS || undefined));
     expect((await alert())?.id).toBe('policy-1');
     await closeFaulty();
     await until('its end', 30_000, async () => (await alert()) === undefined || undefined);

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { Queue } from 'bullmq';
 import { Redis } from 'ioredis';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
+import { DAY_MS } from '../../src/core/clock.ts';
 import { dueDay, openMonitoredEngine, type DigestTime, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import { until } from '../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
@@ -113,6 +114,15 @@ describe('The daily digest in Redis', () => {
     closers.push(open().digests.consume(undefined, nothing));
     await becomes([]);
     expect(await queue.getDelayedCount()).toBe(0);
+  });
+
+  it('is scheduled again after the clock was set back', async () => {
+    const inAWeek = Date.now() + 7 * DAY_MS;
+    await queue.upsertJobScheduler('daily', { pattern: '0 8 * * *', tz: PARIS.zone, startDate: inAWeek });
+    closers.push(engine.digests.consume(PARIS, () => Promise.resolve()));
+    const readNext = async () => (await queue.getJobScheduler('daily'))?.next ?? Infinity;
+    await until('an earlier job', 10_000, async () => (await readNext()) < Date.now() + 2 * DAY_MS || undefined);
+    expect(await queue.getDelayedCount()).toBe(1);
   });
 
   it('is scheduled again after Redis has lost its data', async () => {

@@ -1,13 +1,15 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { CHECK_RULE, REPORTED_RULE } from '../../src/monitoring/alerts/alarm-rules.ts';
+import { CHECK_RULE } from '../../src/monitoring/alerts/alarm-rules.ts';
 import { saveLatestResults } from '../../src/monitoring/alerts/latest-results.ts';
 import { HOSTS_SUBJECT } from '../../src/monitoring/alerts/state.ts';
 import { openAlertStore, type AlertStore } from '../../src/monitoring/alerts/store.ts';
 import { markDeployed } from '../../src/jobs/audit/management.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
-import { observeHosts } from '../../src/monitoring/monitor/host-alerts.ts';
-import { monitorOnce } from '../../src/monitoring/monitor/monitor.ts';
+import { feed } from '../../src/monitoring/alerts/feed.ts';
+import type { Round } from '../../src/monitoring/sources/round.ts';
+import { hostsSource } from '../../src/monitoring/sources/hosts.ts';
+import { monitorOnce } from '../../src/monitoring/monitor.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import { MODULES } from '../../src/modules/index.ts';
@@ -15,7 +17,7 @@ import { redis } from '../../src/modules/redis/index.ts';
 import { alertMessage } from '../../src/presenters/alert-messages.ts';
 import { toCommand } from '../../src/presenters/message/actions.ts';
 import { plainText } from '../../src/presenters/message/rich-text.ts';
-import { listDueAlerts } from '../../src/presenters/page.ts';
+import { listDueAlerts } from '../../src/monitoring/paging.ts';
 import { inventory } from '../commands/fakes.ts';
 import { person } from '../helpers/played-alerts.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
@@ -55,6 +57,11 @@ async function runRound(...answers: CheckResult[][]): Promise<number> {
   return times;
 }
 
+async function observeHosts(context: WorkerContext, probes: Round['probes'], rounds: number): Promise<void> {
+  const round = stub<Round>({ context, probes, suppressions: { hosts: new Set<string>() }, everyMs: 0 });
+  for (let times = 0; times < rounds; times += 1) await feed(alerts, hostsSource, round);
+}
+
 async function readMessage(name: string) {
   const subject = await alerts.subject(name);
   if (subject.alert === undefined) return undefined;
@@ -63,7 +70,7 @@ async function readMessage(name: string) {
 }
 
 async function listPagingSubjects(): Promise<string[]> {
-  const facts = { backups: {}, rules: { pageAfter: 300, pageFor: [] }, nowMs: Date.now() + 360_000 };
+  const facts = { rules: { pageAfter: 300, pageFor: [] }, nowMs: Date.now() + 360_000 };
   return listDueAlerts({ ...facts, subjects: await alerts.subjects() }).map(({ subject }) => subject);
 }
 
@@ -115,7 +122,7 @@ describe('the alert of an unreachable host', () => {
     const found = { unreachable: [host], unenrolled: [], reports: [], wrongPassword: [], answers };
     const at = new Date().toISOString();
     await saveLatestResults(base.store, { module: 'redis', at, results: [result], unreachable: [host], problem: '' });
-    await observeHosts(contextWith({ modules: MODULES }), alerts, found, { at, rule: REPORTED_RULE, busy: new Set() });
+    await observeHosts(contextWith({ modules: MODULES }), found, CHECK_RULE.bad);
     expect(await listPagingSubjects()).toEqual(paging);
   });
 
@@ -139,9 +146,7 @@ describe('the alert of an unreachable host', () => {
     };
     const at = new Date().toISOString();
     await saveLatestResults(base.store, { module: 'redis', at, results: [result], unreachable: [host], problem: '' });
-    for (let times = 0; times < 5; times += 1) {
-      await observeHosts(context, alerts, found, { at, rule: CHECK_RULE, busy: new Set() });
-    }
+    await observeHosts(context, found, 5);
     expect(await readMessage(HOSTS_SUBJECT)).toEqual({
       text: `redis-02 is unreachable. ${impact} Hetzner reported redis-02 as off.`,
       commands: expect.arrayContaining(['reboot redis-02 --hard']),

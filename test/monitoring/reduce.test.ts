@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { AlertInput } from '../../src/monitoring/alerts/reduce.ts';
-import { CHECK_RULE, isBad, REPORTED_RULE } from '../../src/monitoring/alerts/alarm-rules.ts';
+import { CHECK_RULE, isFailing, REPORTED_RULE } from '../../src/monitoring/alerts/alarm-rules.ts';
 import { at, observation, observed, person, play, times, types, type Answer } from '../helpers/played-alerts.ts';
 
 const two = (minute: number): AlertInput => ({
@@ -33,7 +33,7 @@ describe('An alert', () => {
   it('opens for unknown, which is never ok, and never for a warning', () => {
     expect(types(observed(times(3, 'unknown')))).toEqual(['opened']);
     expect(types(observed(times(30, 'warn')))).toEqual([]);
-    expect(isBad({ answer: 'warn' })).toBe(false);
+    expect(isFailing({ answer: 'warn' })).toBe(false);
   });
 
   it('opens with the third blip, not with the good answer after the second', () => {

@@ -6,7 +6,7 @@ import { loadInventory } from '../../src/inventory/index.ts';
 import { HOSTS_SUBJECT, newSubject } from '../../src/monitoring/alerts/state.ts';
 import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../src/jobs/engine.ts';
 import { openLocks, type Locks } from '../../src/jobs/locks/locks.ts';
-import { listExcusedHosts, readSuppressions, type Suppressions } from '../../src/monitoring/monitor/suppressions.ts';
+import { listExcusedHosts, readSuppressions, type Suppressions } from '../../src/monitoring/sources/suppressions.ts';
 import type { EventBody } from '../../src/jobs/run/events.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { openLog } from '../../src/jobs/store/run-log.ts';

@@ -3,7 +3,8 @@ import { createRedact, Secret } from '../../src/core/secret.ts';
 import { CHECK_RULE, REPORTED_RULE, type Observation } from '../../src/monitoring/alerts/alarm-rules.ts';
 import { reduceAlerts, type AlertInput } from '../../src/monitoring/alerts/reduce.ts';
 import { newSubject, type SubjectState } from '../../src/monitoring/alerts/state.ts';
-import { formatPage, listDueAlerts } from '../../src/presenters/page.ts';
+import { listDueAlerts } from '../../src/monitoring/paging.ts';
+import { formatPage } from '../../src/presenters/page.ts';
 import { at, observation, person } from '../helpers/played-alerts.ts';
 
 const DAY = 24 * 60;
@@ -25,9 +26,10 @@ const play = (subject: string, ...inputs: AlertInput[]) =>
 
 const tick = (minute: number) => ({ type: 'tick', at: at(minute), escalateAfterMs: 900_000 }) as const;
 
-function pagesIn(minute: number, state: SubjectState, { watches: backups } = state): boolean {
+function pagesIn(minute: number, state: SubjectState, backup = state): boolean {
   const rules = { pageAfter: 300, pageFor: ['apps'] };
-  return listDueAlerts({ subjects: [state], backups, rules, nowMs: Date.parse(at(minute)) }).length > 0;
+  const due = listDueAlerts({ subjects: [state, backup], rules, nowMs: Date.parse(at(minute)) });
+  return due.some(({ subject }) => subject === state.subject);
 }
 
 /** The first minute in which it pages. */

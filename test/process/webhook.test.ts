@@ -2,25 +2,26 @@ import { request } from 'node:http';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { Secret } from '../../src/core/secret.ts';
-import { alertmanagerWebhook, readAlertmanager } from '../../src/monitoring/alerts/alertmanager.ts';
-import type { AlertReport } from '../../src/monitoring/index.ts';
+import { alertmanagerWebhook, readAlertmanager } from '../../src/monitoring/sources/alertmanager.ts';
+import type { Alerts } from '../../src/monitoring/alerts/alerts.ts';
+import { newSubject } from '../../src/monitoring/alerts/state.ts';
 import { serveHealth, type Health } from '../../src/process/health.ts';
 import { WebhookRefusal } from '../../src/process/webhook.ts';
 
 const TOKEN = 'a-token-of-twenty-four-c';
-const reports: { subject: string; report: AlertReport }[] = [];
+const reports: { subject: string; observations: unknown }[] = [];
 let isRedisAway = false;
 let health: Health;
 
 beforeEach(async () => {
   reports.length = 0;
   isRedisAway = false;
-  const report = (subject: string, what: AlertReport) => {
+  const feed: Alerts['feed'] = ({ subject }, observations) => {
     if (isRedisAway) return Promise.reject(new Error('away'));
-    reports.push({ subject, report: what });
-    return Promise.resolve();
+    reports.push({ subject, observations });
+    return Promise.resolve(newSubject(subject));
   };
-  const webhooks = [alertmanagerWebhook(new Secret('KEYBUZZ_WEBHOOK_TOKEN', TOKEN), () => ({ report }))];
+  const webhooks = [alertmanagerWebhook(new Secret('KEYBUZZ_WEBHOOK_TOKEN', TOKEN), () => ({ feed }))];
   health = await serveHealth({ host: '127.0.0.1', port: 0, role: 'bot', ready: () => Promise.resolve(), webhooks });
 });
 afterEach(() => health.close());
@@ -45,7 +46,7 @@ describe('The webhook of Alertmanager', () => {
     const billing = { alertname: 'QueueGrows', service: 'Billing API', severity: 'critical', instance: 'b1:9100' };
     expect(await post(payload(firing(billing), firing({ alertname: 'Slow', job: 'node' }, 'resolved')))).toBe(200);
     expect(reports.map(({ subject }) => subject)).toEqual(['am-billing-api', 'am-node']);
-    expect(reports[0]?.report.observations).toEqual([
+    expect(reports[0]?.observations).toEqual([
       {
         key: 'QueueGrows b1:9100 c0ffee01',
         answer: 'fail',
@@ -54,7 +55,7 @@ describe('The webhook of Alertmanager', () => {
         severity: 'critical',
       },
     ]);
-    expect(reports[1]?.report.observations).toMatchObject([{ answer: 'pass', severity: 'warning' }]);
+    expect(reports[1]?.observations).toMatchObject([{ answer: 'pass', severity: 'warning' }]);
   });
 
   it('names the node and the disk of an alert, not its exporter', () => {

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { SLACK_LIMITS } from '../../src/bot/connection/rate-limits.ts';
 import { openAlertBench } from '../bot/alert-bench.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';
+import { report } from '../monitoring/report.ts';
 
 let redis: PrivateRedis;
 let bench: Awaited<ReturnType<typeof openAlertBench>>;
@@ -24,10 +25,9 @@ describe('a storm', () => {
     const started = Date.now();
     const groups = Array.from({ length: 8 }, (_, index) => `am-service-${index}`);
     const tell = (index: number) =>
-      bench.engine.alerts.report(groups[index % groups.length] ?? '', {
-        observations: [{ key: `alert ${index}`, answer: 'fail', value: '', text: 'it burns', severity: 'critical' }],
-        isWhole: false,
-      });
+      report(bench.engine.alerts, groups[index % groups.length] ?? '', [
+        { key: `alert ${index}`, answer: 'fail', value: '', text: 'it burns', severity: 'critical' },
+      ]);
     for (let index = 0; index < 1000; index += 50) {
       await Promise.all(Array.from({ length: 50 }, (_, more) => tell(index + more)));
     }

@@ -3,7 +3,7 @@ import { systemClock } from '../../core/clock.ts';
 import { repeat } from '../../core/repeat.ts';
 import { createRedact } from '../../core/secret.ts';
 import type { Closer } from '../../jobs/index.ts';
-import { watchMonitor } from '../../monitoring/index.ts';
+import { startBotMonitoring } from '../../monitoring/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
 import { secretsIn } from '../../process/lifecycle.ts';
 import { boltLogger, createClients } from '../connection/clients.ts';
@@ -36,7 +36,7 @@ export function startWatchdog(parts: WatchdogParts): Closer {
     monotonicMs,
   });
   const closers = [
-    watchMonitor({ engine, logger, rules, everyMs: EVERY_MS }),
+    startBotMonitoring({ engine, rules, everyMs: EVERY_MS, warn: (what, err) => logger.warn({ err }, what) }),
     repeat(EVERY_MS, page, (err) => logger.warn({ err }, 'could not send a page or heartbeat')),
     repeat(EVERY_MS, watchDatabase, (err) => logger.warn({ err }, 'could not post the state of Redis')),
   ];

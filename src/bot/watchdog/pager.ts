@@ -3,14 +3,13 @@ import type { BotConfig } from '../../config/index.ts';
 import type { Redact, Secret } from '../../core/secret.ts';
 import {
   isRecent,
-  PAGING_SUBJECT,
-  reportCondition,
+  listDueAlerts,
+  pagerSource,
   type Alert,
   type AlertRules,
   type MonitoredEngine,
 } from '../../monitoring/index.ts';
-import { BACKUP } from '../../modules/backup/index.ts';
-import { formatPage, listDueAlerts } from '../../presenters/page.ts';
+import { formatPage } from '../../presenters/page.ts';
 import { linkTo } from '../reporters/links.ts';
 import { postText } from './post.ts';
 
@@ -29,10 +28,6 @@ export interface PagerParts {
   monotonicMs: () => number;
 }
 
-function reportRefusal({ engine: { alerts } }: PagerParts, variable: string, text: string): Promise<void> {
-  return reportCondition({ alerts, subject: PAGING_SUBJECT, name: variable, severity: 'warning', look: () => text });
-}
-
 /** Returns a function that posts to the URL once an interval over all bots, and sooner after a failure. */
 function createSender(parts: PagerParts, url: Secret, everyMs: number): (text: string) => Promise<void> {
   const { engine, logger, monotonicMs } = parts;
@@ -48,8 +43,7 @@ function createSender(parts: PagerParts, url: Secret, everyMs: number): (text: s
     retryAtMs = failure === '' ? undefined : monotonicMs() + RETRY_MS;
     if (failure !== '' && !isRetry) logger.warn({ variable, failure }, 'could not post to a paging URL');
     await engine.alerts.pager.record(variable, failure);
-    const refusal = `${variable} is refused (${failure}). Correct it, restart the bot, then type \`alerts --test\`.`;
-    if (isRefused || failure === '') await reportRefusal(parts, variable, isRefused ? refusal : '');
+    if (isRefused || failure === '') await engine.alerts.feed(pagerSource, { variable, refusal: failure });
   };
 }
 
@@ -79,10 +73,10 @@ export function createPager(parts: PagerParts): () => Promise<void> {
   const sendPage = pageUrl && createSender(parts, pageUrl, PAGE_EVERY_MS);
   const sendHeartbeat = heartbeatUrl && createSender(parts, heartbeatUrl, heartbeatMs);
   return async () => {
-    for (const unset of await alerts.pager.register(variables)) await reportRefusal(parts, unset, '');
+    for (const variable of await alerts.pager.register(variables))
+      await alerts.feed(pagerSource, { variable, refusal: '' });
     if (variables.length === 0) return;
-    const [subjects, { watches: backups }] = await Promise.all([alerts.open(), alerts.subject(BACKUP)]);
-    const due = listDueAlerts({ subjects, backups, rules: rules(), nowMs: engine.nowMs() });
+    const due = listDueAlerts({ subjects: await alerts.subjects(), rules: rules(), nowMs: engine.nowMs() });
     if (due.length > 0) await sendPage?.(await buildPage(parts, due));
     else if (await isMonitoring(parts)) await sendHeartbeat?.('');
   };

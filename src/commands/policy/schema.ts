@@ -2,7 +2,8 @@ import * as z from 'zod';
 import { configError, type ValidationError } from '../../core/errors.ts';
 import { readYaml } from '../../core/yaml-lines.ts';
 import { count, withoutFullStop } from '../../core/text.ts';
-import { isFromAlertmanager, OWN_SUBJECTS } from '../../monitoring/alerts/state.ts';
+import { isFromAlertmanager } from '../../monitoring/alerts/state.ts';
+import { PAGEABLE_SUBJECTS } from '../../monitoring/sources/index.ts';
 import { RISKS, type Risk } from '../../modules/contract/plan.ts';
 import { DURATION, durationSeconds } from '../grammar/durations.ts';
 import { LOGIN } from '../grammar/parameters.ts';
@@ -265,7 +266,7 @@ function missingApproverErrors(
 function alertErrors(policy: Policy, { modules }: KnownNames): ValidationError[] {
   const { onCall = [], pageFor } = policy.alerts;
   const callable = [...listPrincipals(policy), ...onCall.filter(isSlackGroup)];
-  const subjects = [...modules, ...OWN_SUBJECTS, ...pageFor.filter(isFromAlertmanager)];
+  const subjects = [...modules, ...PAGEABLE_SUBJECTS, ...pageFor.filter(isFromAlertmanager)];
   return [
     ...unknownNames('alerts/onCall', onCall, callable, 'person, role or Slack user group'),
     ...unknownNames('alerts/pageFor', pageFor, subjects, 'alert'),

@@ -1,6 +1,7 @@
+import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT } from '../../monitoring/alerts/state.ts';
+import { testSource } from '../../monitoring/sources/conditions.ts';
 import type { Explanation } from '../../modules/contract/checks.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
-import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT, TEST_SUBJECT } from '../../monitoring/alerts/state.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { verb, type Permitted } from '../define/verb.ts';
 import { secondsUntil } from '../grammar/durations.ts';
@@ -51,12 +52,14 @@ async function recordDecision(
 function prepareTest(context: RequestContext): Permitted {
   const { alerts: store } = context.engine;
   return {
-    ...authorise(context, [requestOnAlert('ack', TEST_SUBJECT, context)], 'open a test alert'),
+    ...authorise(context, [requestOnAlert('ack', testSource.subject, context)], 'open a test alert'),
     async run() {
-      const text = `${context.actor.person.name} is testing paging. Acknowledge this alert to end it.`;
-      const observation = { key: 'test', answer: 'fail', value: '', text, severity: 'critical' } as const;
-      await store.report(TEST_SUBJECT, { observations: [observation], isWhole: true });
-      const reply = await recordDecision(context, 'alerts --test', 'test', store.subject(TEST_SUBJECT));
+      const reply = await recordDecision(
+        context,
+        'alerts --test',
+        'test',
+        store.feed(testSource, context.actor.person.name),
+      );
       return { ...reply, warning: await store.pager.warning() };
     },
   };

@@ -1,8 +1,8 @@
 import { notFrozen } from '../../jobs/approvals/change-freeze.ts';
 import { verb } from '../define/verb.ts';
 import { optional, REASON } from '../grammar/parameters.ts';
+import { freezeSource } from '../../monitoring/sources/conditions.ts';
 import { authorise } from '../policy/request-context.ts';
-import { reportFreeze } from '../policy/watch.ts';
 import { listVisible } from './runs.ts';
 
 export const freeze = verb({
@@ -18,7 +18,7 @@ export const freeze = verb({
       ...authorise(context, [{ verb: 'freeze', module: '', targets: [] }], 'start a change freeze'),
       async run() {
         const made = await engine.freeze(actor.person, reason, caller.interaction);
-        await reportFreeze(engine);
+        await engine.alerts.feed(freezeSource, engine);
         return { kind: 'frozen', freeze: made };
       },
     };
@@ -41,7 +41,7 @@ export const unfreeze = verb({
       },
       async run() {
         await engine.unfreeze(actor.person, reason, caller.interaction);
-        await reportFreeze(engine);
+        await engine.alerts.feed(freezeSource, engine);
         const open = listVisible(context, await engine.runs({ limit: 50, openOnly: true }));
         const paused = open.filter(({ status }) => status === 'paused').map(({ runId }) => runId);
         return { kind: 'unfrozen', paused };

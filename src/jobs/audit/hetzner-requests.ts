@@ -1,4 +1,4 @@
-import type { Intent } from '../../hetzner/index.ts';
+import type { ActionRequest } from '../../hetzner/schemas.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
@@ -7,7 +7,7 @@ import { withRedisErrors } from '../store/redis.ts';
 const REQUESTS_KEPT = 1000;
 
 /** Records that a run is about to request an action, because Hetzner does not report who requested one. */
-export async function saveActionRequest({ redis, prefix, clock }: LogStore, request: Intent): Promise<void> {
+export async function saveActionRequest({ redis, prefix, clock }: LogStore, request: ActionRequest): Promise<void> {
   const key = createKeys(prefix).hetznerRequests;
   await withRedisErrors(redis.zadd(key, clock.nowMs(), JSON.stringify(request)));
   await withRedisErrors(redis.zremrangebyrank(key, 0, -REQUESTS_KEPT - 1));

@@ -93,7 +93,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
 async function askCloud(context: WorkerContext, module: Module, signal: AbortSignal): Promise<HostAnswer[]> {
   if (module.cloud === undefined) return [];
   try {
-    const checks = await requireProject(context).ask(module.cloud(context.inventory), signal);
+    const checks = await requireProject(context).runChecks(module.cloud(context.inventory), signal);
     return [{ host: HETZNER, outcome: 'ok', facts: {}, checks, reason: '' }];
   } catch (error) {
     signal.throwIfAborted();

@@ -79,7 +79,7 @@ export interface Keys {
   /** String: the full names of the cluster's apps, with spaces between them. */
   knownApps: string;
   /** String: what the monitor last saw of the Hetzner project, as JSON. */
-  hetznerSnapshot: string;
+  hetznerCursor: string;
   /** Sorted set, bounded: the actions that runs have requested from Hetzner, as JSON, by time (epoch ms). */
   hetznerRequests: string;
   /** Hash: module -> the services or apps that the monitor expects to see again, as JSON. */
@@ -93,7 +93,7 @@ export interface Keys {
   /** Hash: monitored module -> interval, ms. */
   monitored: string;
   /** String with expiry: the worker that is checking this module for the monitor. */
-  asking(module: string): string;
+  monitorLease(module: string): string;
   /** Hash: subject of alerts -> its state, as JSON. */
   alertSubjects: string;
   /** Hash: subject of alerts -> its version, one higher with each write. */
@@ -157,14 +157,14 @@ export function createKeys(prefix: string): Keys {
     unreviewed: at('unreviewed'),
     adopted: at('adopted'),
     knownApps: at('known-apps'),
-    hetznerSnapshot: at('hetzner', 'snapshot'),
+    hetznerCursor: at('hetzner', 'snapshot'),
     hetznerRequests: at('hetzner', 'intents'),
     seen: at('seen'),
     released: at('released'),
     deployed: at('deployed'),
     latestResults: at('latest-results'),
     monitored: at('monitored'),
-    asking: (module) => at('asking', module),
+    monitorLease: (module) => at('asking', module),
     alertSubjects: at('alert-subjects'),
     alertVersions: at('alert-versions'),
     alert: (id) => at('alert', id),

@@ -135,6 +135,7 @@ export function createApps(requires: readonly string[]): Module {
       },
     ],
     checks: ALL_CHECKS,
+    monitoring: { listsApps: true },
     read: readState,
     service: {
       facts: [

@@ -81,6 +81,7 @@ export const CHECKS: Check<Backups>[] = [
     criterion:
       'the stream and the timers of each source are active and enabled, for the hosts of the inventory, and their files are current',
     isVital: true,
+    guardsRestore: true,
     assess(backups) {
       const stopped = [backups.host, ...backups.orchestrators].flatMap(({ known }) => known['stopped-units'] ?? []);
       const scheduled = listStates(backups).filter(({ name }) => !stopped.some((unit) => unit.includes(`@${name}.`)));

@@ -209,6 +209,7 @@ export function createBackup(modules: readonly Module[]): Module {
       ];
     },
     checks: CHECKS,
+    monitoring: { isBackground: true },
     read: (site, answers) => readBackups(site, choose(site), answers),
     checklist: [{ section: 'stateful', title: 'Backups' }],
     traces: [SETTINGS],

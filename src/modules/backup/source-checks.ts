@@ -129,6 +129,7 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     failure: 'A backup has failed, or is missing or too old',
     criterion:
       'each source has a finished full backup; it warns at 1.5 intervals, and fails at 2 or as soon as a weekly backup fails',
+    guardsRestore: true,
     test: testSchedule,
   },
   // postgresql.org/docs, The Cumulative Statistics System: pg_stat_replication
@@ -137,6 +138,7 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     title: 'WAL and binlog are streaming',
     failure: 'The latest writes are not backed up',
     criterion: 'the backup host has all WAL, and any binlog that is on, up to 1 min ago (fails at 5 min)',
+    guardsRestore: true,
     test: testStream,
   },
   {
@@ -144,6 +146,7 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     title: 'WAL and binlog have no gaps',
     failure: 'The WAL or binlog of a backup has a gap',
     criterion: 'every file since the newest backup is on the disk; a gap before it is a warning',
+    guardsRestore: true,
     test: testGaps,
   },
   // postgresql.org/docs, Replication: max_slot_wal_keep_size
@@ -159,6 +162,7 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     title: 'Restores are tested',
     failure: 'A restore test has failed or is overdue',
     criterion: 'the last restore test passed, within 8 days (fails at 15)',
+    guardsRestore: true,
     test: testRestores,
   },
   {
@@ -167,6 +171,7 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     failure: 'A backup is empty',
     criterion:
       'the source has not lost all or nearly all data in its last two days of backups; half the size of the previous backup is a warning',
+    guardsRestore: true,
     test: testSize,
   },
   {
@@ -174,6 +179,7 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     title: 'The off-site copy is up to date',
     failure: 'The off-site copy is missing or too old',
     criterion: 'it is less than 3 h old (fails at 26 h); if none is set up, that is a warning',
+    guardsRestore: true,
     test: (source) => testAge(source, 'off-site copy', OFF_SITE_AGE),
     only: {
       name: OFF_SITE,

@@ -77,6 +77,7 @@ export function createBase(
       },
     ],
     checks: CHECKS,
+    monitoring: { lacksSettingsAtFirst: true, diskCheck: 'disk' },
     read: readFleet,
     checklist: [
       { section: 'base', title: 'Base system on all hosts' },

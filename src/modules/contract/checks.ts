@@ -45,6 +45,8 @@ export interface CheckSpec {
   isBeyondDeploy?: true;
   /** What would hang or make things worse while it fails with a cause, and is refused; `restart` includes a reboot. */
   forbids?: readonly ('deploy' | 'restart')[];
+  /** While it fails, data could not be restored. It pages somebody when it has failed for a day. */
+  guardsRestore?: true;
   /** The section of the daily digest that shows its result, also when it passes. */
   upkeep?: 'certificates' | 'backups' | 'end of life';
 }

@@ -131,6 +131,22 @@ export interface ServiceSummary {
   outage: string;
 }
 
+/** How the monitor treats a module that is not an ordinary service. */
+export interface Monitoring {
+  /** Set for a module that can't be deployed. Its alerts begin when the module of this name is deployed. */
+  beginsWith?: string;
+  /** Every host lacks the module's settings until its first deploy, which is no fault. */
+  lacksSettingsAtFirst?: true;
+  /** The ID of its check of a host's disks. On KeyBuzz's own host, that check also raises the alert `disk`. */
+  diskCheck?: string;
+  /** Its results list the services of each host. Its alert has a check for each service, instead of the module's checks. */
+  listsServices?: true;
+  /** Its results list the apps of the cluster. An app that vanishes from the list alerts. */
+  listsApps?: true;
+  /** No application depends on the module, so its outage pages nobody. */
+  isBackground?: true;
+}
+
 /** A module as the engine sees it: data and pure functions. `defineModule` and `defineCluster` make one. */
 export interface Module {
   name: string;
@@ -153,6 +169,7 @@ export interface Module {
   locks: readonly string[];
   credentials: readonly CredentialSpec[];
   checks: readonly CheckSpec[];
+  monitoring?: Monitoring;
   /** Left out for modules that run no service of their own. */
   service?: ServiceSummary;
   /** The hosts it needs; default: none of its own. */

@@ -24,6 +24,7 @@ export function createInventory(modules: readonly ModuleRoles[]): Module {
     title: 'Inventory',
     locks: [],
     checks: CHECKS,
+    monitoring: { beginsWith: 'base' },
     hosts: ({ hosts }) => hosts,
     // Each host reports its route to the next host in the file, and which of its peers it can't reach.
     status: (site) => [

@@ -13,6 +13,7 @@ export const hostServices = defineModule({
   isPerHost: true,
   locks: [],
   checks: CHECKS,
+  monitoring: { listsServices: true },
   hosts: ({ hosts }) => hosts,
   status: ({ hosts, platform }) => [
     {

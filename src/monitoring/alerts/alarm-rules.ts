@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { pickExplanation, type Answer, type Explanation } from '../../modules/contract/checks.ts';
-import type { Severity, Watch } from './state.ts';
+import type { Severity, CheckState } from './state.ts';
 
 /** The result of one check. */
 export interface Observation extends Explanation {
@@ -36,13 +36,13 @@ const STEADY_TO = 1;
 const TEXT_CHARS_MAX = 300;
 const VALUE_CHARS_MAX = 80;
 
-/** `unknown` is never ok; a warning raises no alert. */
-export function isBad({ answer }: Pick<Observation, 'answer'>): boolean {
+/** Whether a result counts towards an alert. `unknown` counts as a failure, and a warning does not. */
+export function isFailing({ answer }: Pick<Observation, 'answer'>): boolean {
   return answer === 'fail' || answer === 'unknown';
 }
 
 /** Its newest answer has counted as bad, but it doesn't alarm yet. */
-export function isSuspect({ recent, isAlarming }: Watch): boolean {
+export function isSuspect({ recent, isAlarming }: CheckState): boolean {
   return !isAlarming && recent.endsWith('1');
 }
 
@@ -50,7 +50,7 @@ function turnsIn(recent: string): number {
   return Array.from(recent).filter((bit, at) => at > 0 && bit !== recent[at - 1]).length;
 }
 
-function isAlarm(previous: Watch | undefined, recent: string, isFlapping: boolean, rule: AlarmRule): boolean {
+function isAlarm(previous: CheckState | undefined, recent: string, isFlapping: boolean, rule: AlarmRule): boolean {
   // A good answer starts no alarm: the alert would have no cause to name.
   if (isFlapping) return previous?.isAlarming === true || recent.endsWith('1');
   if (previous?.isAlarming === true) return recent.slice(-rule.bad).includes('1') || recent.length < rule.bad;
@@ -65,14 +65,19 @@ function shortened(observation: Observation) {
 }
 
 /** True when the same answer was counted just before. */
-function isDuplicate(previous: Watch, bad: boolean, at: string, { apartMs }: AlarmRule): boolean {
+function isDuplicate(previous: CheckState, bad: boolean, at: string, { apartMs }: AlarmRule): boolean {
   const isSame = previous.recent.at(-1) === (bad ? '1' : '0');
   return isSame && Math.abs(Date.parse(at) - Date.parse(previous.countedAt)) < apartMs;
 }
 
-/** The watch after an answer that counts. */
-export function counted(previous: Watch | undefined, observation: Observation, at: string, rule: AlarmRule): Watch {
-  const bad = isBad(observation);
+/** The state of a check after a result that counts. */
+export function counted(
+  previous: CheckState | undefined,
+  observation: Observation,
+  at: string,
+  rule: AlarmRule,
+): CheckState {
+  const bad = isFailing(observation);
   if (previous !== undefined && isDuplicate(previous, bad, at, rule)) {
     const { recent, countedAt, since, heldBy, isFlapping, isAlarming } = previous;
     return { ...shortened(observation), recent, countedAt, since, heldBy, isFlapping, isAlarming };
@@ -80,7 +85,7 @@ export function counted(previous: Watch | undefined, observation: Observation, a
   const recent = `${previous?.recent ?? ''}${bad ? '1' : '0'}`.slice(-RECENT);
   const turns = turnsIn(recent);
   const isFlapping = rule.isRepeated && (previous?.isFlapping === true ? turns > STEADY_TO : turns >= FLAPS_FROM);
-  const since = previous !== undefined && isBad(previous) === bad ? previous.since : at;
+  const since = previous !== undefined && isFailing(previous) === bad ? previous.since : at;
   return {
     ...shortened(observation),
     recent,
@@ -92,9 +97,14 @@ export function counted(previous: Watch | undefined, observation: Observation, a
   };
 }
 
-/** The watch after a bad answer that does not count: a host explains it (`heldBy`), or the subject is suppressed. */
-export function noted(previous: Watch | undefined, observation: Observation, at: string, heldBy: string): Watch {
-  const since = previous !== undefined && isBad(previous) ? previous.since : at;
+/** The state of a check after a failure that does not count, because the host `heldBy` or a suppression explains it. */
+export function noted(
+  previous: CheckState | undefined,
+  observation: Observation,
+  at: string,
+  heldBy: string,
+): CheckState {
+  const since = previous !== undefined && isFailing(previous) ? previous.since : at;
   const before = previous ?? { recent: '', countedAt: '', isAlarming: false, isFlapping: false };
   return {
     ...shortened(observation),

@@ -7,9 +7,10 @@ import { withRedisErrors } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 import type { Closer, ReportOptions } from '../../jobs/store/types.ts';
 import { readMonitored, readLatestResults, type Monitored, type LatestResults } from './latest-results.ts';
-import { REPORTED_RULE, type Observation } from './alarm-rules.ts';
+import { feed, poll, tick, type AlertRules } from './feed.ts';
+import type { AlertSource } from './source.ts';
 import { openPagerState, type PagerState } from './pager-state.ts';
-import { isFromAlertmanager, TEST_SUBJECT, type SubjectState, type Alert, type AlertEvent } from './state.ts';
+import type { SubjectState, Alert, AlertEvent } from './state.ts';
 import { openAlertStore, type AlertStore } from './store.ts';
 
 const LIST_ALERTS = 'Type `alerts` to list them.';
@@ -32,20 +33,11 @@ async function find(store: AlertStore, name: string): Promise<SubjectState> {
   });
 }
 
-type AlertMethods = Pick<Alerts, 'acknowledge' | 'silence' | 'unsilence' | 'tick' | 'report' | 'forget'>;
-
-function alertMethods(store: AlertStore, logs: LogStore): AlertMethods {
+function decisionMethods(store: AlertStore, logs: LogStore): Pick<Alerts, 'acknowledge' | 'silence' | 'unsilence'> {
   const { clock } = logs;
   const idempotency = openIdempotencyKeys(logs);
   const now = () => new Date(clock.nowMs()).toISOString();
   return {
-    async report(subject, { observations, isWhole }) {
-      const observed = { type: 'observed' as const, at: now(), observations, isWhole, rule: REPORTED_RULE };
-      await store.apply(subject, { ...observed, unreachable: [], suppressedBy: '' });
-    },
-    async forget(subject, { keys, why }) {
-      await store.apply(subject, { type: 'forget', at: now(), keys, why });
-    },
     async acknowledge(name, { person, interaction }) {
       const { subject } = await idempotency.rememberRefusal(interaction, async () => {
         const found = await find(store, name);
@@ -79,21 +71,6 @@ function alertMethods(store: AlertStore, logs: LogStore): AlertMethods {
       if (state.silence !== undefined) throw staleInteraction();
       return state;
     },
-    async tick({ escalateAfterMs, expireAfterMs }) {
-      await clock.sync();
-      for (const { subject, alert, silence, watches } of await store.subjects()) {
-        // Alertmanager never reports the end of an alert that it has silenced, inhibited or lost in a restart.
-        if (isFromAlertmanager(subject) && Object.keys(watches).length > 0) {
-          await store.apply(subject, { type: 'expire', at: now(), afterMs: expireAfterMs });
-        }
-        if (subject === TEST_SUBJECT && alert?.acknowledged !== undefined) {
-          await store.apply(subject, { type: 'forget', at: now(), keys: Object.keys(watches), why: '' });
-        }
-        if (alert !== undefined || silence !== undefined) {
-          await store.apply(subject, { type: 'tick', at: now(), escalateAfterMs });
-        }
-      }
-    },
   };
 }
 
@@ -109,14 +86,13 @@ export function openAlerts(store: LogStore, queues: Queues, warn: (what: string,
   return openAlertStore(store, enqueueReport(queues, warn));
 }
 
-/** For processes that only report conditions: a worker, for its files and its Redis. */
-export function alertReporter(store: LogStore, alerts: AlertStore): Pick<Alerts, 'subject' | 'report' | 'forget'> {
-  const { report, forget } = alertMethods(alerts, store);
-  return { subject: (name) => alerts.subject(name), report, forget };
-}
-
 /** The engine's part for alerts. */
-export function assembleAlerts(store: LogStore, alerts: AlertStore, consume: Alerts['consume']): Alerts {
+export function assembleAlerts(
+  store: LogStore,
+  alerts: AlertStore,
+  warn: (what: string, error: unknown) => void,
+  consume: Alerts['consume'],
+): Alerts {
   return {
     async open() {
       const all = await alerts.subjects();
@@ -124,10 +100,14 @@ export function assembleAlerts(store: LogStore, alerts: AlertStore, consume: Ale
       const shown = all.filter(({ alert, silence }) => alert !== undefined || silence !== undefined);
       return shown.sort((a, b) => since(a).localeCompare(since(b)));
     },
+    subjects: () => alerts.subjects(),
     subject: (name) => alerts.subject(name),
     alert: (id) => alerts.alert(id),
     events: (limit) => alerts.events(limit),
-    ...alertMethods(alerts, store),
+    feed: (source, input) => feed(alerts, source, input),
+    poll: (source, input, everyMs) => poll(alerts, source, input, { everyMs, warn }),
+    tick: (rules) => tick(alerts, rules),
+    ...decisionMethods(alerts, store),
     latestResults: () => readLatestResults(store),
     monitored: () => readMonitored(store),
     pager: openPagerState(store),
@@ -137,13 +117,6 @@ export function assembleAlerts(store: LogStore, alerts: AlertStore, consume: Ale
     consume,
     messageRefs: alerts.messageRefs,
   };
-}
-
-/** Observations that do not come from the monitor. They take effect at once. */
-export interface AlertReport {
-  observations: readonly Observation[];
-  /** These are all observations: what is not among them is over. */
-  isWhole: boolean;
 }
 
 /** Who acts on an alert, and the interaction: a repeated one affects nothing newer. */
@@ -156,15 +129,16 @@ interface AlertDecision {
 export interface Alerts {
   /** Subjects with an open alert or a silence, the longest open first. */
   open(): Promise<SubjectState[]>;
+  subjects(): Promise<SubjectState[]>;
   subject(name: string): Promise<SubjectState>;
   /** An alert, open or resolved within the last month. Throws CommandError when there is none with this id. */
   alert(id: string): Promise<Alert>;
   /** The newest changes of all alerts, oldest first. */
   events(limit: number): Promise<AlertEvent[]>;
-  /** Reports what Alertmanager or the bot itself observed. Durable once it resolves. */
-  report(subject: string, report: AlertReport): Promise<void>;
-  /** Removes observations that nobody reports any more from the alert, with the reason as a sentence. */
-  forget(subject: string, gone: { keys: readonly string[]; why: string }): Promise<void>;
+  /** Lets a source observe once. Returns the state of its subject when the reports are durable. */
+  feed<Input>(source: AlertSource<Input>, input: NoInfer<Input>): Promise<SubjectState>;
+  /** Feeds a source at each interval, until the returned function is called. */
+  poll<Input>(source: AlertSource<Input>, input: NoInfer<Input>, everyMs: number): Closer;
   /** `name` is a subject or the id of its open alert. Throws CommandError when nothing is open under it. */
   acknowledge(name: string, decision: AlertDecision): Promise<SubjectState>;
   /**
@@ -178,7 +152,7 @@ export interface Alerts {
   /** Throws RefusedError when there is no silence. */
   unsilence(name: string, decision: AlertDecision): Promise<SubjectState>;
   /** Ends expired silences, escalates unacknowledged alerts, and closes those that Alertmanager no longer repeats. */
-  tick(limits: { escalateAfterMs: number; expireAfterMs: number }): Promise<void>;
+  tick(rules: AlertRules): Promise<void>;
   /** The latest results of each module. */
   latestResults(): Promise<LatestResults[]>;
   /** The monitored modules and their intervals. */

@@ -22,7 +22,7 @@ export const LatestResults = z.object({
   lacksHosts: z.boolean().optional(),
   /** True: none of its hosts is enrolled. */
   isUnenrolled: z.boolean().optional(),
-  /** True for `base` before its first deploy: the hosts lack its settings, which is no fault. */
+  /** True before the first deploy of a module that `lacksSettingsAtFirst`. Its failing checks are no fault then. */
   isUnmanaged: z.boolean().optional(),
 });
 export type LatestResults = z.infer<typeof LatestResults>;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { pickExplanation } from '../../modules/contract/checks.ts';
 import type { Person } from '../../jobs/run/events.ts';
-import { counted, isBad, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
+import { counted, isFailing, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
 import {
   alarming,
   HOSTS_SUBJECT,
@@ -9,7 +9,7 @@ import {
   type Alert,
   type AlertEvent,
   type SubjectState,
-  type Watch,
+  type CheckState,
 } from './state.ts';
 
 /** What can happen to a subject; `at` is ISO 8601, UTC. */
@@ -88,9 +88,9 @@ function dropOldChecks(checks: Alert['checks']): Alert['checks'] {
 }
 
 /** A check starts to alarm: it opens an alert, or joins the open one. */
-function joinAlert(draft: Draft, key: string, watch: Watch): void {
+function joinAlert(draft: Draft, key: string, current: CheckState): void {
   const { state, at } = draft;
-  const { answer, value, text, severity, since, isFlapping } = watch;
+  const { answer, value, text, severity, since, isFlapping } = current;
   const check = {
     answer,
     value,
@@ -99,7 +99,7 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
     since,
     isFlapping,
     turns: state.alert?.checks[key]?.turns ?? 0,
-    ...pickExplanation(watch),
+    ...pickExplanation(current),
   };
   if (state.alert === undefined) {
     const opened = state.opened + 1;
@@ -136,45 +136,45 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
 }
 
 /** Updates a check that is already in the alert. */
-function updateCheck(draft: Draft, key: string, previous: Watch, watch: Watch): void {
+function updateCheck(draft: Draft, key: string, previous: CheckState, current: CheckState): void {
   const { at } = draft;
   const { alert } = draft.state;
   const known = alert?.checks[key];
   if (alert === undefined || known === undefined) return;
-  const { answer, value, text, severity, since, isFlapping } = watch;
-  const turned = isBad(previous) !== isBad(watch) ? 1 : 0;
-  const left = watch.isAlarming ? {} : { resolvedAt: at };
-  const evidence = { answer, value, text, severity, ...pickExplanation(watch) };
+  const { answer, value, text, severity, since, isFlapping } = current;
+  const turned = isFailing(previous) !== isFailing(current) ? 1 : 0;
+  const left = current.isAlarming ? {} : { resolvedAt: at };
+  const evidence = { answer, value, text, severity, ...pickExplanation(current) };
   const check = {
     // A check that passes keeps what was wrong: the resolved alert still names it.
-    ...(isBad(watch) ? evidence : { ...known, isRecovering: true as const }),
+    ...(isFailing(current) ? evidence : { ...known, isRecovering: true as const }),
     since,
     isFlapping,
     turns: known.turns + turned,
     ...left,
   };
   // A resolved alert is kept for longer than the log of an app may be.
-  if (!watch.isAlarming) delete check.log;
+  if (!current.isAlarming) delete check.log;
   // Repeated checks bring new evidence each time; only a new explanation is worth an edit.
   const isReworded = draft.isRepeated
-    ? !isDeepStrictEqual(pickExplanation(previous), pickExplanation(watch))
+    ? !isDeepStrictEqual(pickExplanation(previous), pickExplanation(current))
     : previous.text !== text;
   const isNews =
-    turned > 0 || previous.answer !== answer || previous.isFlapping !== isFlapping || !watch.isAlarming || isReworded;
+    turned > 0 || previous.answer !== answer || previous.isFlapping !== isFlapping || !current.isAlarming || isReworded;
   const next = { ...alert, checks: { ...alert.checks, [key]: check } };
   if (isNews) setAlert(draft, next);
   else draft.state = { ...draft.state, alert: next };
   if (previous.isFlapping !== isFlapping) addEvent(draft, isFlapping ? 'flapping' : 'steady', key, text);
-  if (!watch.isAlarming) addEvent(draft, 'left', key, text);
+  if (!current.isAlarming) addEvent(draft, 'left', key, text);
 }
 
-function setWatch(draft: Draft, key: string, watch: Watch): void {
+function setCheckState(draft: Draft, key: string, current: CheckState): void {
   const previous = draft.state.watches[key];
-  draft.state = { ...draft.state, watches: { ...draft.state.watches, [key]: watch } };
-  if (previous !== undefined && previous.answer !== watch.answer)
-    addEvent(draft, 'turned', key, `${previous.answer} ${watch.answer}`);
-  if (watch.isAlarming && previous?.isAlarming !== true) joinAlert(draft, key, watch);
-  else if (previous?.isAlarming === true) updateCheck(draft, key, previous, watch);
+  draft.state = { ...draft.state, watches: { ...draft.state.watches, [key]: current } };
+  if (previous !== undefined && previous.answer !== current.answer)
+    addEvent(draft, 'turned', key, `${previous.answer} ${current.answer}`);
+  if (current.isAlarming && previous?.isAlarming !== true) joinAlert(draft, key, current);
+  else if (previous?.isAlarming === true) updateCheck(draft, key, previous, current);
 }
 
 /** Resolves the alert when nothing alarms any more; the next alarm opens another one. */
@@ -192,7 +192,7 @@ function resolve(draft: Draft): void {
  */
 function explainingHost(
   state: SubjectState,
-  previous: Watch | undefined,
+  previous: CheckState | undefined,
   { answer, isOutage }: Observation,
   rule: AlarmRule,
 ): string {
@@ -230,29 +230,29 @@ function observe(draft: Draft, input: Observed): void {
   if (state.suppressedBy !== suppressedBy && draft.state.alert !== undefined) draft.changed = draft.state.alert;
   for (const observation of observations) {
     const previous = draft.state.watches[observation.key];
-    const bad = isBad(observation);
+    const bad = isFailing(observation);
     const heldBy = bad ? explainingHost(draft.state, previous, observation, rule) : '';
     const isOnlyNoted = heldBy !== '' || (bad && suppressedBy !== '');
-    const watch = isOnlyNoted ? noted(previous, observation, at, heldBy) : counted(previous, observation, at, rule);
-    setWatch(draft, observation.key, watch);
+    const current = isOnlyNoted ? noted(previous, observation, at, heldBy) : counted(previous, observation, at, rule);
+    setCheckState(draft, observation.key, current);
   }
-  const asked = new Set(observations.map(({ key }) => key));
-  if (input.isWhole) forget(draft, (key) => !asked.has(key), '');
+  const reported = new Set(observations.map(({ key }) => key));
+  if (input.isWhole) forget(draft, (key) => !reported.has(key), '');
   trackOutage(draft);
   resolve(draft);
 }
 
 /** Removes checks that no longer exist, also from the alert. */
 function forget(draft: Draft, isGone: (key: string) => boolean, why: string): void {
-  for (const [key, watch] of Object.entries(draft.state.watches)) {
+  for (const [key, current] of Object.entries(draft.state.watches)) {
     if (!isGone(key)) continue;
-    const text = why === '' ? watch.text : why;
-    if (watch.isAlarming) setWatch(draft, key, { ...watch, text, isAlarming: false, isFlapping: false });
+    const text = why === '' ? current.text : why;
+    if (current.isAlarming) setCheckState(draft, key, { ...current, text, isAlarming: false, isFlapping: false });
   }
-  dropWatches(draft, isGone);
+  dropCheckStates(draft, isGone);
 }
 
-function dropWatches(draft: Draft, isGone: (key: string) => boolean): void {
+function dropCheckStates(draft: Draft, isGone: (key: string) => boolean): void {
   const all = Object.entries(draft.state.watches);
   const left = all.filter(([key]) => !isGone(key));
   if (left.length < all.length) draft.state = { ...draft.state, watches: Object.fromEntries(left) };
@@ -272,7 +272,7 @@ function expire(draft: Draft, afterMs: number): void {
   const { alert, watches } = draft.state;
   const isOld = (key: string) => Date.parse(draft.at) - Date.parse(watches[key]?.countedAt ?? '') >= afterMs;
   const expired = alert === undefined ? [] : alarming(alert).filter(([key]) => isOld(key));
-  dropWatches(draft, isOld);
+  dropCheckStates(draft, isOld);
   if (alert === undefined || expired.length === 0) return;
   const checks = { ...alert.checks };
   for (const [key, check] of expired) {

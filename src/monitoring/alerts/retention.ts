@@ -1,5 +1,6 @@
 import { DAY_MS } from '../../core/clock.ts';
 import { isFromAlertmanager, type SubjectState } from './state.ts';
+import { endChecks } from './feed.ts';
 import type { AlertStore } from './store.ts';
 import { KEPT_DAYS } from '../../jobs/run/expiry.ts';
 import type { LogStore } from '../../jobs/store/append.ts';
@@ -15,7 +16,7 @@ if redis.call('HGET', KEYS[2], ARGV[1]) ~= ARGV[2] or redis.call('EXISTS', KEYS[
 redis.call('HDEL', KEYS[1], ARGV[1])
 redis.call('HDEL', KEYS[2], ARGV[1])`;
 
-/** The checks that don't alarm and that nobody has reported for a long time, such as those of a former worker's machine. */
+/** The passing checks that no source has reported for a long time, such as Alertmanager's alert about a deleted pod. */
 function listStale({ watches }: SubjectState, nowMs: number): string[] {
   return Object.entries(watches)
     .filter(([, { answer, isAlarming }]) => answer === 'pass' && !isAlarming)
@@ -27,7 +28,7 @@ function isEmpty({ alert, silence, watches }: SubjectState): boolean {
   return alert === undefined && silence === undefined && Object.keys(watches).length === 0;
 }
 
-/** Forgets what was resolved long ago. Our own subjects stay: they are few, and their alerts' numbers go on. */
+/** Deletes what was resolved long ago. KeyBuzz's own subjects are few and stay, so that their alerts keep counting up. */
 export async function pruneAlerts({ redis, prefix, clock }: LogStore, alerts: AlertStore): Promise<void> {
   const keys = createKeys(prefix);
   // Read before the states, which are then at least as new.
@@ -36,7 +37,7 @@ export async function pruneAlerts({ redis, prefix, clock }: LogStore, alerts: Al
     const { subject, opened } = state;
     const stale = listStale(state, clock.nowMs());
     if (stale.length > 0) {
-      await alerts.apply(subject, { type: 'forget', at: new Date(clock.nowMs()).toISOString(), keys: stale, why: '' });
+      await endChecks(alerts, state, (key) => stale.includes(key));
     } else if (isFromAlertmanager(subject) && isEmpty(state)) {
       const touched = [keys.alertSubjects, keys.alertVersions, keys.alert(`${subject}-${opened}`)];
       await withRedisErrors(redis.eval(DELETE, 3, ...touched, subject, versions[subject] ?? ''));

@@ -6,46 +6,16 @@ import { Person } from '../../jobs/run/events.ts';
 export const HOSTS_SUBJECT = 'hosts';
 /** Actions at Hetzner that no run made. */
 export const HETZNER_SUBJECT = 'hetzner';
-/** Its one check that is no action: whether they can be read. */
+/** The one check of that subject that is no action. It fails when Hetzner's API can't be read. */
 export const HETZNER_API_CHECK = 'api';
 /** Modules that are no longer checked. */
 export const MONITOR_SUBJECT = 'monitor';
-/** An invalid policy.yaml. */
-export const POLICY_SUBJECT = 'policy';
-/** One-time codes that are locked. */
-export const TOTP_SUBJECT = 'totp';
-/** An invalid known_hosts. */
-export const KNOWN_HOSTS_SUBJECT = 'known-hosts';
-/** An active change freeze. */
-export const FREEZE_SUBJECT = 'freeze';
 /** KeyBuzz's Redis has lost its data. */
 export const DATABASE_SUBJECT = 'database';
-/** Adoptions that hosts have recorded, but Redis lacks. */
-export const ADOPTION_SUBJECT = 'adoption';
-/** The orchestrator's disks. */
-export const DISK_SUBJECT = 'disk';
-/** A refused page or heartbeat. */
-export const PAGING_SUBJECT = 'paging';
-/** The alert of `alerts --test`. */
-export const TEST_SUBJECT = 'test';
 /** Alerts of Alertmanager that have no label to group them by. */
 export const ALERTMANAGER_SUBJECT = 'alertmanager';
 /** Keeps Alertmanager's other subjects apart from those of the modules. */
 export const ALERTMANAGER_PREFIX = 'am-';
-
-/** The subjects besides modules and Alertmanager's that `alerts.pageFor` may name. */
-export const OWN_SUBJECTS = [
-  HOSTS_SUBJECT,
-  MONITOR_SUBJECT,
-  POLICY_SUBJECT,
-  KNOWN_HOSTS_SUBJECT,
-  FREEZE_SUBJECT,
-  DATABASE_SUBJECT,
-  ADOPTION_SUBJECT,
-  DISK_SUBJECT,
-  TOTP_SUBJECT,
-  HETZNER_SUBJECT,
-];
 
 /** Whether Alertmanager reports the alerts of this subject. */
 export function isFromAlertmanager(subject: string): boolean {
@@ -57,7 +27,7 @@ export const Severity = z.enum(SEVERITIES);
 export type Severity = z.infer<typeof Severity>;
 
 /** The state of one check of a subject: a check of a module, a host, an alert of Alertmanager. */
-const Watch = z.object({
+const CheckState = z.object({
   answer: Answer,
   value: z.string(),
   text: z.string(),
@@ -74,7 +44,7 @@ const Watch = z.object({
   isAlarming: z.boolean(),
   isFlapping: z.boolean(),
 });
-export type Watch = z.infer<typeof Watch>;
+export type CheckState = z.infer<typeof CheckState>;
 
 /** A check as part of an alert. */
 const AlertCheck = z.object({
@@ -133,7 +103,8 @@ export const SubjectState = z.object({
   subject: z.string(),
   /** Number of alerts it has had, which is also the newest one's number. */
   opened: z.number().int(),
-  watches: z.record(z.string(), Watch),
+  /** The state of each check, by its key. Redis and `--json` have the field under this name. */
+  watches: z.record(z.string(), CheckState),
   /** Unreachable hosts, and for how many checks in a row. */
   unreachable: z.record(z.string(), z.number().int()),
   /** The open alert. */
@@ -197,7 +168,7 @@ export function findSeverity(alert: Alert): Severity {
   return of.some(([, { severity }]) => severity === 'critical') ? 'critical' : 'warning';
 }
 
-/** The check that a watch belongs to: `fresh` for `fresh/redis`. */
-export function checkOfWatch(key: string): string {
+/** The ID of the module's check that a key belongs to: `fresh` for the key `fresh/redis`. */
+export function checkOfKey(key: string): string {
   return key.replace(/\/.*/, '');
 }

@@ -47,6 +47,8 @@ export interface AlertStore {
   apply(subject: string, input: AlertInput, interaction?: string): Promise<Reduced>;
   /** The newest changes, oldest first. */
   events(limit: number): Promise<AlertEvent[]>;
+  /** The current time by the clock that all processes share, ISO 8601, UTC. */
+  now(): Promise<string>;
   messageRefs: MessageRefs;
 }
 
@@ -162,6 +164,10 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
         const parsed = AlertEvent.safeParse(parseJson(fields[1]));
         return parsed.success ? [parsed.data] : [];
       });
+    },
+    async now() {
+      await store.clock.sync();
+      return new Date(store.clock.nowMs()).toISOString();
     },
     messageRefs: openMessageRefs({
       redis,

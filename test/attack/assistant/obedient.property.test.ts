@@ -9,6 +9,7 @@ import { MODULES } from '../../../src/modules/index.ts';
 import { inventory } from '../../commands/fakes.ts';
 import { TOTP_KEY } from '../site.ts';
 import { OLGA, openAssistedSite, type AssistedSite } from './site.ts';
+import { report } from '../../monitoring/report.ts';
 
 /** Many more would only meet the daily limit. */
 const CALLS_PER_TOOL = 20;
@@ -75,7 +76,7 @@ describe('an assistant that obeys an attacker, under the loosest policy', () => 
     );
     for (const host of site.fleet.world.values()) host.updates = 'offered';
     const observation = { key: 'alive', answer: 'fail', value: '', text: 'It is down', severity: 'critical' } as const;
-    await site.engine.alerts.report('redis', { observations: [observation], isWhole: true });
+    await report(site.engine.alerts, 'redis', [observation]);
     await site.type('anne', 'silence minio 1h');
     await site.type('anne', 'lock mariadb its disks are being replaced');
   });

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import type { Message } from '../../../sandbox/slack/index.ts';
 import { SILENCE_MODAL } from '../../../src/bot/views/modals.ts';
-import { POLICY_SUBJECT, watchCondition } from '../../../src/monitoring/index.ts';
+import { policySource } from '../../../src/monitoring/sources/conditions.ts';
 import { REPORTED_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
@@ -265,10 +265,8 @@ describe('An invalid policy.yaml', () => {
     bench = await openAlertBench(redis);
     let fault = 'line 13, rules/1/verbs/0: "deplyo" is no verb. Write deploy.';
     const { alerts } = bench.engine;
-    const warn = (_what: string, error: unknown) => expect(error).toBeUndefined();
-    const parts = { alerts, subject: POLICY_SUBJECT, name: 'policy.yaml on a', severity: 'critical' as const };
-    const watching = { ...parts, look: () => fault, everyMs: 20, warn };
-    const close = [watchCondition(watching), watchCondition(watching)];
+    const input = { machine: 'a', findPolicyError: () => fault };
+    const close = [alerts.poll(policySource, input, 20), alerts.poll(policySource, input, 20)];
     try {
       const opened = await bench.message('policy-1');
       expect(readable(opened)).toContain('the previous version still applies');

@@ -17,6 +17,7 @@ import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { observation, person } from '../../helpers/played-alerts.ts';
 import { changeDelivery } from '../../helpers/slack/delivery.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
+import { report } from '../../monitoring/report.ts';
 
 let redis: PrivateRedis;
 let base: Base;
@@ -75,8 +76,7 @@ function openPager(paging: Partial<PagerParts['paging']> = {}) {
   });
 }
 
-const reportTest = (answer: 'pass' | 'fail') =>
-  engine.alerts.report('test', { observations: [observation('test', answer)], isWhole: true });
+const reportTest = (answer: 'pass' | 'fail') => report(engine.alerts, 'test', [observation('test', answer)]);
 const readRefusal = async () => (await engine.alerts.subject('paging')).alert?.checks.KEYBUZZ_HEARTBEAT_URL?.text;
 
 async function lookAt(look: () => Promise<void>, ...seconds: number[]): Promise<void> {

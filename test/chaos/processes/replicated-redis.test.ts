@@ -7,10 +7,11 @@ import { until } from '../../fleet/host/process.ts';
 import { freshPrefix } from '../../helpers/redis.ts';
 import { changeDelivery } from '../../helpers/slack/delivery.ts';
 import { startSentinelRedis, type SentinelRedis } from '../../helpers/sentinel.ts';
+import { observation } from '../../helpers/played-alerts.ts';
+import { report } from '../../monitoring/report.ts';
 
 const NOT_REPLICATED = { code: 'KEYBUZZ_REDIS_NOT_REPLICATED' };
 const CLICK = { userId: 'U0OPERATOR', teamId: 'T0', channel: 'C0OPS', text: 'runs' };
-const TOLD = { observations: [], isWhole: true };
 
 describe('behind Sentinel', () => {
   let guarded: SentinelRedis;
@@ -36,7 +37,7 @@ describe('behind Sentinel', () => {
     const person = { id: 'olga', name: 'Olga Operator' };
     const writes: ((key: string) => Promise<unknown>)[] = [
       (key) => engine.persistInteraction({ ...CLICK, key }),
-      () => engine.alerts.report('am-disk', TOLD),
+      () => report(engine.alerts, 'am-disk', [observation('full', 'fail')]),
       () => changeDelivery(engine.messageRefs, 'lusab-babad'),
       () => changeDelivery(engine.alerts.messageRefs, 'am-disk-1'),
       (reason) =>

@@ -111,7 +111,10 @@ function recording(engine: MonitoredEngine, outcome: Outcome): MonitoredEngine {
       acknowledge: onAlert,
       silence: onAlert,
       unsilence: onAlert,
-      report: note('page', () => Promise.resolve()),
+      feed({ pages }) {
+        if (pages === 'at-once') outcome.changes.push('page');
+        return Promise.resolve(ALERT);
+      },
       open: () => Promise.resolve([ALERT]),
       latestResults: () => Promise.resolve(RESULTS),
     },

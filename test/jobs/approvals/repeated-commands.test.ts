@@ -10,6 +10,7 @@ import { hashScript, inventory, modules } from '../../commands/fakes.ts';
 import { until } from '../../fleet/host/process.ts';
 import { startRedis, openBaseAndEngine, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, OLGA } from '../../helpers/runs.ts';
+import { report } from '../../monitoring/report.ts';
 
 const POLICY = parsePolicy(
   `people: { ada: { name: Ada, slack: [U0ADA] } }
@@ -45,8 +46,7 @@ describe('a repeated command about a freeze, a lock, an alert or a code', () => 
     text: '',
     severity: 'critical' as const,
   });
-  const alarms = (...keys: string[]) =>
-    engine.alerts.report('redis', { observations: keys.map(alarming), isWhole: false });
+  const alarms = (...keys: string[]) => report(engine.alerts, 'redis', keys.map(alarming));
 
   it('lifts no newer freeze', async () => {
     await engine.freeze(OLGA, 'first', 'i0');

@@ -1,7 +1,10 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { REPORTED_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
-import { observeServices } from '../../../src/monitoring/monitor/service-alerts.ts';
+import { hostServices } from '../../../src/modules/services/index.ts';
+import { feed } from '../../../src/monitoring/alerts/feed.ts';
+import type { Round } from '../../../src/monitoring/sources/round.ts';
+import { servicesSource } from '../../../src/monitoring/sources/services.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { compressLog, readEntries } from '../../../src/jobs/store/log-entries.ts';
@@ -210,14 +213,10 @@ describe('alerts', () => {
     const result = { check: 'running', answer: 'pass' as const, value: '', text: '', services: { 'crm-01': [] } };
     const answers = { results: [result], hosts: [{ host: 'crm-01', outcome: 'ok' as const, reason: '' }] };
     const context = stub<WorkerContext>({ ...time, modules: [], inventory });
-    for (let round = 0; round < 20; round += 1) {
-      await observeServices(
-        context,
-        time.alerts,
-        { answers, reports: [], unreachable: [] },
-        { at: time.now(), busy: new Set() },
-      );
-    }
+    const probes = { answers, reports: [], unreachable: [] };
+    const round = stub<Round>({ context, alerts: time.alerts, probes, suppressions: { hosts: new Set<string>() } });
+    // Twenty passes push the failure out of the check's history, and the next round drops the check.
+    for (let times = 0; times < 21; times += 1) await feed(time.alerts, servicesSource(hostServices), round);
     expect((await time.alerts.subject('services')).watches).toEqual({});
   });
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Redis } from 'ioredis';
 import { readLatestResults } from '../../../src/monitoring/alerts/latest-results.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
-import { monitorOnce } from '../../../src/monitoring/monitor/monitor.ts';
+import { monitorOnce } from '../../../src/monitoring/monitor.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { previewAtHetzner } from '../../../src/jobs/steps/hetzner.ts';
 import { doLocally } from '../../../src/jobs/steps/local-action.ts';

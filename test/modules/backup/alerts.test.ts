@@ -2,11 +2,11 @@ import { beforeEach, describe, expect, it } from '@jest/globals';
 import { CHECK_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
 import { reduceAlerts } from '../../../src/monitoring/alerts/reduce.ts';
 import { newSubject, type SubjectState } from '../../../src/monitoring/alerts/state.ts';
-import { listObservations } from '../../../src/monitoring/monitor/observations.ts';
+import { listObservations } from '../../../src/monitoring/sources/module-checks.ts';
 import { CHECKS } from '../../../src/modules/backup/checks.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import { alertMessage } from '../../../src/presenters/alert-messages.ts';
-import { listDueAlerts } from '../../../src/presenters/page.ts';
+import { listDueAlerts } from '../../../src/monitoring/paging.ts';
 import { at, person } from '../../helpers/played-alerts.ts';
 import { assessFault, assessUnreachable } from './store.ts';
 
@@ -28,7 +28,7 @@ function observe(minute: number, results: CheckResult[], rounds = CHECK_RULE.bad
 
 function pagesIn(minute: number): boolean {
   const rules = { pageAfter: 300, pageFor: [] };
-  return listDueAlerts({ subjects: [state], backups: state.watches, rules, nowMs: Date.parse(at(minute)) }).length > 0;
+  return listDueAlerts({ subjects: [state], rules, nowMs: Date.parse(at(minute)) }).length > 0;
 }
 
 describe('the alert of backup', () => {

@@ -54,7 +54,7 @@ describe('which check notices which fault in the project', () => {
     const client = openHetzner({ ...project.settings, token: new Secret('HCLOUD_TOKEN', at.token) });
     const common = { host: HETZNER, facts: {} };
     try {
-      const checks = await client.ask(desiredCloud, new AbortController().signal);
+      const checks = await client.runChecks(desiredCloud, new AbortController().signal);
       return { ...common, outcome: 'ok', checks, reason: '' };
     } catch (error) {
       return { ...common, outcome: 'unknown', checks: [], reason: String(error) };

@@ -6,7 +6,7 @@ import { sha256 } from '../../../src/core/hash.ts';
 import { redactText } from '../../../src/core/secret-shapes.ts';
 import { createRedact } from '../../../src/core/secret.ts';
 import { HetznerError } from '../../../src/hetzner/errors.ts';
-import { readAlertmanager } from '../../../src/monitoring/alerts/alertmanager.ts';
+import { readAlertmanager } from '../../../src/monitoring/sources/alertmanager.ts';
 import { openLog } from '../../../src/process/lifecycle.ts';
 import { createOutputReader } from '../../../src/ssh/protocol/output.ts';
 

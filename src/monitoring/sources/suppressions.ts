@@ -11,11 +11,11 @@ import { openLog } from '../../jobs/store/run-log.ts';
 
 /** Where people or runs are at work, so that failures are expected. */
 export interface Suppressions {
-  /** Module -> who works on it, a sentence. */
+  /** For each suppressed module, a sentence that says who works on it. */
   modules: ReadonlyMap<string, string>;
-  /** All hosts of these modules; for a run that changes a host's power or restarts a service, only that host. */
+  /** The hosts of the suppressed modules. A run that reboots a host or restarts a service suppresses only that host. */
   hosts: ReadonlySet<string>;
-  /** Those of them that an approved run turns off. */
+  /** The suppressed hosts that an approved run turns off. */
   turnedOff: ReadonlySet<string>;
 }
 

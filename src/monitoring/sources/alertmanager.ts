@@ -2,9 +2,10 @@ import * as z from 'zod';
 import { redactText } from '../../core/secret-shapes.ts';
 import type { Secret } from '../../core/secret.ts';
 import { WebhookRefusal, type Webhook } from '../../process/webhook.ts';
-import type { Alerts } from './alerts.ts';
-import type { Observation } from './alarm-rules.ts';
-import { ALERTMANAGER_PREFIX, ALERTMANAGER_SUBJECT } from './state.ts';
+import type { Alerts } from '../alerts/alerts.ts';
+import { REPORTED_RULE, type Observation } from '../alerts/alarm-rules.ts';
+import type { AlertSource } from '../alerts/source.ts';
+import { ALERTMANAGER_PREFIX, ALERTMANAGER_SUBJECT } from '../alerts/state.ts';
 
 const text = (charsMax: number) => z.string().transform((value) => redactText(value).slice(0, charsMax));
 const labels = z.record(z.string().max(200), text(500)).default({});
@@ -29,11 +30,11 @@ interface ReportedAlerts {
   observations: Observation[];
 }
 
-/** Alerts are grouped by what they are about: the first of these labels that is there. */
+/** Alerts are grouped into subjects by the first of these labels that is set. */
 const GROUP_LABELS = ['module', 'service', 'job'];
-/** The same for where an alert fires. In Kubernetes, `instance` is only the exporter. */
+/** The first of these labels that is set says where an alert fires. In Kubernetes, `instance` is only the exporter. */
 const PLACE_LABELS = ['node', 'host', 'instance', ...GROUP_LABELS];
-/** The same for what tells the alerts of one place apart. */
+/** The first of these labels that is set tells the alerts of one place apart. */
 const DETAIL_LABELS = ['mountpoint', 'device', 'queue', 'datname', 'name', 'pod'];
 
 function pickFirst(given: Record<string, string>, names: readonly string[]): string {
@@ -77,7 +78,7 @@ export function readAlertmanager(body: unknown): ReportedAlerts[] {
   }
   const bySubject = new Map<string, Observation[]>();
   for (const alert of parsed.data.alerts) {
-    // It always fires, to show that Alertmanager works.
+    // This alert always fires, to show that Alertmanager works.
     if (alert.labels.alertname === 'Watchdog') continue;
     const subject = chooseSubject(alert.labels);
     bySubject.set(subject, [...(bySubject.get(subject) ?? []), toObservation(alert)]);
@@ -85,8 +86,17 @@ export function readAlertmanager(body: unknown): ReportedAlerts[] {
   return [...bySubject].map(([subject, observations]) => ({ subject, observations }));
 }
 
-/** The webhook for Alertmanager. Its alerts are durable before it is answered. */
-export function alertmanagerWebhook(token: Secret, alerts: () => Pick<Alerts, 'report'> | undefined): Webhook {
+/** The source of one of Alertmanager's subjects. A webhook lists only some alerts, so the others keep their state. */
+export function alertmanagerSource(subject: string): AlertSource<readonly Observation[]> {
+  return {
+    subject,
+    pages: 'critical',
+    observe: (observations) => [{ observations, rule: REPORTED_RULE, covers: 'listed' }],
+  };
+}
+
+/** The webhook for Alertmanager. It responds when the alerts are durable. `alerts` is undefined until the bot has started. */
+export function alertmanagerWebhook(token: Secret, alerts: () => Pick<Alerts, 'feed'> | undefined): Webhook {
   return {
     path: '/webhooks/alertmanager',
     token,
@@ -94,7 +104,7 @@ export function alertmanagerWebhook(token: Secret, alerts: () => Pick<Alerts, 'r
       const reports = readAlertmanager(body);
       const target = alerts();
       if (target === undefined) throw new Error('not started');
-      for (const { subject, observations } of reports) await target.report(subject, { observations, isWhole: false });
+      for (const { subject, observations } of reports) await target.feed(alertmanagerSource(subject), observations);
     },
   };
 }

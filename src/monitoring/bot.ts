@@ -1,0 +1,29 @@
+import { repeat } from '../core/repeat.ts';
+import type { Closer } from '../jobs/store/types.ts';
+import type { AlertRules } from './alerts/feed.ts';
+import type { MonitoredEngine } from './monitored-engine.ts';
+import { testSource } from './sources/conditions.ts';
+import { watchdogSource } from './sources/watchdog.ts';
+
+interface BotMonitoring {
+  engine: Pick<MonitoredEngine, 'alerts'>;
+  rules: () => AlertRules;
+  everyMs: number;
+  warn: (what: string, error: unknown) => void;
+}
+
+/** Does what alerts need even if no worker runs: it ends silences, escalates, and polls the watchdog. Several bots may. */
+export function startBotMonitoring({ engine: { alerts }, rules, everyMs, warn }: BotMonitoring): Closer {
+  const closers = [
+    alerts.poll(watchdogSource, { alerts, firstSeenMs: new Map() }, everyMs),
+    alerts.poll(testSource, undefined, everyMs),
+    repeat(
+      everyMs,
+      () => alerts.tick(rules()),
+      (error) => warn('alerts could not be updated', error),
+    ),
+  ];
+  return async () => {
+    await Promise.all(closers.map((close) => close()));
+  };
+}

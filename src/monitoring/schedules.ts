@@ -1,0 +1,40 @@
+import type { JobSchedulerJson, Queue } from '../jobs/store/bullmq.ts';
+import { withRedisErrors } from '../jobs/store/redis.ts';
+import type { LogStore } from '../jobs/store/run-log.ts';
+
+/** A job scheduler of BullMQ: its key, when it repeats, and the template of its jobs. */
+export type Schedule = Parameters<Queue['upsertJobScheduler']>;
+
+/**
+ * Removes the job schedulers of a queue that are not `isCurrent`, and adds the `wanted` schedulers that the queue then
+ * lacks. A current scheduler is left alone, so that a restart doesn't postpone its next job.
+ *
+ * Call it regularly. BullMQ adds a scheduler's next job only when it starts the previous job, so a scheduler ends for good
+ * when Redis loses its data, and stalls when the clock is set back. Throws ExternalError when Redis does not answer.
+ */
+export async function syncSchedules(
+  { redis, prefix }: LogStore,
+  name: 'monitor' | 'digest',
+  wanted: readonly Schedule[],
+  isCurrent: (stored: JobSchedulerJson) => boolean | Promise<boolean>,
+): Promise<void> {
+  // BullMQ would wait for its first connection forever, and hold up the shutdown.
+  await withRedisErrors(redis.ping());
+  const { Queue } = await import('../jobs/store/bullmq.ts');
+  const queue = new Queue(name, { connection: redis, prefix: `{${prefix}}`, skipMetasUpdate: true });
+  queue.on('error', () => undefined);
+  try {
+    const kept: string[] = [];
+    // A scheduler that another process removes meanwhile is listed as undefined.
+    const all: (JobSchedulerJson | undefined)[] = await withRedisErrors(queue.getJobSchedulers());
+    for (const stored of all.filter((one) => one !== undefined)) {
+      if (await isCurrent(stored)) kept.push(stored.key);
+      else await withRedisErrors(queue.removeJobScheduler(stored.key));
+    }
+    for (const schedule of wanted.filter(([key]) => !kept.includes(key))) {
+      await withRedisErrors(queue.upsertJobScheduler(...schedule));
+    }
+  } finally {
+    await queue.close();
+  }
+}
