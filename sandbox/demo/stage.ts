@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
 import { loadInventory } from '../../src/inventory/index.ts';
-import { markDeployed } from '../../src/jobs/audit/management.ts';
+import { markDeployed } from '../../src/jobs/store/managed-modules.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../hetzner/index.ts';
 import { startPrivateRedis, toBotUrl, type PrivateRedis } from '../redis.ts';

@@ -13,7 +13,7 @@ import {
   reviewEvent,
 } from './approvals/decisions.ts';
 import { type Totp, openTotp } from './approvals/totp.ts';
-import { readManagement } from './audit/management.ts';
+import { readManagement } from './store/managed-modules.ts';
 import { recordPolicy, type PolicyVersion } from './audit/policy-history.ts';
 import { type AuditRecord, recordEntry } from './audit/record.ts';
 import { type Audit, openAudit } from './audit/search.ts';

@@ -20,7 +20,7 @@ import { acquireLease } from '../jobs/locks/lease.ts';
 import { askProbes, isAbsent } from '../jobs/steps/checks.ts';
 import type { WorkerContext } from '../jobs/steps/worker-context.ts';
 import { createKeys } from '../jobs/store/keys.ts';
-import { readManagement } from '../jobs/audit/management.ts';
+import { readManagement } from '../jobs/store/managed-modules.ts';
 import { consume } from '../jobs/store/queues.ts';
 import { isRedisFailure } from '../jobs/store/redis.ts';
 import type { LogStore } from '../jobs/store/run-log.ts';

@@ -12,7 +12,7 @@ import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/
 import { monitorOnce, listMonitored } from '../../src/monitoring/monitor.ts';
 import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
-import { markDeployed } from '../../src/jobs/audit/management.ts';
+import { markDeployed } from '../../src/jobs/store/managed-modules.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
 import { toValue } from '../../src/modules/contract/checks.ts';
 import { listCheckedHosts, type Module } from '../../src/modules/contract/module.ts';

@@ -6,7 +6,7 @@ import { createSite } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
-import { markDeployed } from '../../src/jobs/audit/management.ts';
+import { markDeployed } from '../../src/jobs/store/managed-modules.ts';
 import type { Closer } from '../../src/jobs/index.ts';
 import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import { startMonitoringWorker } from '../../src/monitoring/worker.ts';

@@ -13,7 +13,7 @@ import type { RunState } from '../../src/jobs/index.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { setAdopted } from '../../src/jobs/store/adopted.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
-import { readManagement } from '../../src/jobs/audit/management.ts';
+import { readManagement } from '../../src/jobs/store/managed-modules.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { redis } from '../../src/modules/redis/index.ts';

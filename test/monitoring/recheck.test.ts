@@ -4,7 +4,7 @@ import { CHECK_RULE } from '../../src/monitoring/alerts/alarm-rules.ts';
 import { saveLatestResults } from '../../src/monitoring/alerts/latest-results.ts';
 import { HOSTS_SUBJECT } from '../../src/monitoring/alerts/state.ts';
 import { openAlertStore, type AlertStore } from '../../src/monitoring/alerts/store.ts';
-import { markDeployed } from '../../src/jobs/audit/management.ts';
+import { markDeployed } from '../../src/jobs/store/managed-modules.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
 import { feed } from '../../src/monitoring/alerts/feed.ts';
 import type { Round } from '../../src/monitoring/sources/round.ts';

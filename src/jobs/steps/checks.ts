@@ -7,7 +7,7 @@ import { findOutages, type CheckResult, type HostAnswer } from '../../modules/co
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { type Module, type Probe, listCheckedHosts } from '../../modules/contract/module.ts';
 import { runRead, type ProtocolLine, type ScriptResult } from '../../ssh/index.ts';
-import { shouldExist } from '../audit/management.ts';
+import { shouldExist } from '../store/managed-modules.ts';
 import type { HostProblem } from '../run/events.ts';
 import { nameHost, joinReasons } from '../run/preview.ts';
 import { saveKnownApps } from '../store/known-apps.ts';

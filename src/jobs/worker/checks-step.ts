@@ -8,7 +8,7 @@ import type { RunState } from '../run/state.ts';
 import { askUntilPassing, isAbsent, notPassing, listPassing, sentenceOfChecks } from '../steps/checks.ts';
 import { type WorkerContext, getModule } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { readManagement } from '../audit/management.ts';
+import { readManagement } from '../store/managed-modules.ts';
 import { findLateObstacle } from './restart-guard.ts';
 
 /** How long a reboot waits for a node that it may have brought back. */

@@ -5,7 +5,7 @@ import { withAdopted } from '../../modules/contract/adopted.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { hostsOfStep, isAlways, isChange, isMeasurement, type Step } from '../../modules/contract/plan.ts';
 import { portsIn, roleServing } from '../../modules/contract/services.ts';
-import { readManagement } from '../audit/management.ts';
+import { readManagement } from '../store/managed-modules.ts';
 import type { Holder } from '../locks/locks.ts';
 import type { Change, EventBody, Problem, Remark, TurnDecision } from '../run/events.ts';
 import { isRequirement } from '../run/next-action.ts';

@@ -24,7 +24,7 @@ import { previewAtHetzner } from '../steps/hetzner.ts';
 import { previewLocal, type LocalStep } from '../steps/local-action.ts';
 import { HOSTS_AT_ONCE, type WorkerContext, getModule } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { readManagement } from '../audit/management.ts';
+import { readManagement } from '../store/managed-modules.ts';
 import { isRedisFailure } from '../store/redis.ts';
 import { previewRelease } from './preview-release.ts';
 import { guardRepair, isPartOf } from './repair-guard.ts';

@@ -4,7 +4,7 @@ import { isPassing, type CheckResult, type NamedRepair } from '../../modules/con
 import type { Module } from '../../modules/contract/module.ts';
 import { isChange, type Step } from '../../modules/contract/plan.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
-import { readManagement } from '../audit/management.ts';
+import { readManagement } from '../store/managed-modules.ts';
 import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
 import { askProbes, sentenceOfChecks } from '../steps/checks.ts';

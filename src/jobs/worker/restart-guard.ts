@@ -16,7 +16,7 @@ import {
 } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { readManagement } from '../audit/management.ts';
+import { readManagement } from '../store/managed-modules.ts';
 import { refuseFutile } from './futile-guard.ts';
 
 const code = 'KEYBUZZ_RESTART_UNSAFE';

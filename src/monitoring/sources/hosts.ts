@@ -6,7 +6,7 @@ import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
 import { readLatestResults, type LatestResults } from '../alerts/latest-results.ts';
 import { HOSTS_SUBJECT, type CheckState } from '../alerts/state.ts';
 import { failure, success } from '../alerts/source.ts';
-import { readManagement } from '../../jobs/audit/management.ts';
+import { readManagement } from '../../jobs/store/managed-modules.ts';
 import type { WorkerContext } from '../../jobs/steps/worker-context.ts';
 import { RECHECK_PACE, type MonitorSource } from './round.ts';
 

@@ -1,4 +1,4 @@
-import { readManagement } from '../../jobs/audit/management.ts';
+import { readManagement } from '../../jobs/store/managed-modules.ts';
 import { findOutages, pickExplanation, type CheckResult, type CheckSpec } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { CHECK_RULE, isFailing, type Observation } from '../alerts/alarm-rules.ts';

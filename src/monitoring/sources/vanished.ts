@@ -5,7 +5,7 @@ import { HostService, type CheckResult } from '../../modules/contract/checks.ts'
 import { hostsOfModule } from '../../modules/contract/module.ts';
 import type { Observation } from '../alerts/alarm-rules.ts';
 import { failure, type Poll } from '../alerts/source.ts';
-import { readRemoval } from '../../jobs/audit/management.ts';
+import { readRemoval } from '../../jobs/store/managed-modules.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
 import { withRedisErrors } from '../../jobs/store/redis.ts';
 import type { Round } from './round.ts';

@@ -6,7 +6,7 @@ import { preinstall } from '../../../sandbox/demo/running-fleet.ts';
 import { createSite } from '../../../sandbox/demo/site.ts';
 import { startFleet } from '../../../sandbox/fleet/index.ts';
 import { findRedisServer, startPrivateRedis, type PrivateRedis } from '../../../sandbox/redis.ts';
-import { markDeployed } from '../../../src/jobs/audit/management.ts';
+import { markDeployed } from '../../../src/jobs/store/managed-modules.ts';
 import { openCredentials } from '../../../src/jobs/steps/credentials.ts';
 import { redis as redisModule } from '../../../src/modules/redis/index.ts';
 import { until } from '../../fleet/host/process.ts';

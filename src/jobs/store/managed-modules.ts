@@ -1,13 +1,15 @@
+// Tells whether KeyBuzz has deployed, adopted or removed a module. The logs of past runs are the source for deploys.
+
 import { LRUCache } from 'lru-cache';
 import { ExternalError } from '../../core/errors.ts';
 import { isChange, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { Management } from '../run/events.ts';
 import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
-import { readAdopted } from '../store/adopted.ts';
-import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
-import { openLog, type LogStore } from '../store/run-log.ts';
+import { readAdopted } from './adopted.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
+import { openLog, type LogStore } from './run-log.ts';
 
 /** The modules that a run has changed, or found up to date. */
 function listAffected(state: RunState): string[] {
@@ -24,7 +26,7 @@ interface Effect {
   atMs: number;
 }
 
-/** By store and run, once it can't change any more: the monitor would otherwise read every plan at every check. */
+/** Caches the effects that can no longer change, by store and run. The monitor would otherwise read every log at every check. */
 const finished = new WeakMap<LogStore, LRUCache<string, Effect>>();
 const FINISHED_KEPT = 10_000;
 
@@ -44,7 +46,10 @@ async function readEffect(store: LogStore, runId: string): Promise<Effect | unde
   }
 }
 
-/** When the verb last affected the module, epoch ms; 0: never. What a former adoption left behind doesn't count. */
+/**
+ * Returns when a run of this verb last affected the module (epoch ms), or 0 if none did. Runs from before `adopt --undo`
+ * don't count.
+ */
 async function findLast(store: LogStore, verb: 'deploy' | 'remove', module: string): Promise<number> {
   const { redis } = store;
   const keys = createKeys(store.prefix);
@@ -59,7 +64,7 @@ async function findLast(store: LogStore, verb: 'deploy' | 'remove', module: stri
   return Math.max(await findAmong(keys.runsByCommand(verb, module)), await findAmong(keys.runsByCommand(verb, '')));
 }
 
-/** When `remove` took the module off its hosts, epoch ms; undefined: never, or it was deployed again. */
+/** Returns when `remove` uninstalled the module (epoch ms), or undefined if it was never removed or was deployed again. */
 export async function readRemoval(store: LogStore, module: string): Promise<number | undefined> {
   const removedMs = await findLast(store, 'remove', module);
   return removedMs > 0 && removedMs > (await findLast(store, 'deploy', module)) ? removedMs : undefined;
@@ -83,7 +88,7 @@ export async function readManagement(store: LogStore, module: string): Promise<M
   return 'deployed';
 }
 
-/** True for a module that is adopted, or was deployed and not removed: if nothing of it is left, it is down. */
+/** True for a module that is adopted, or was deployed and not removed. If no host has such a module, it is down. */
 export async function shouldExist(store: LogStore, module: string): Promise<boolean> {
   const management = await readManagement(store, module);
   return management === 'adopted' || (management === 'deployed' && (await readRemoval(store, module)) === undefined);
