@@ -1,5 +1,6 @@
 import { hashJson } from '../../src/core/hash.ts';
-import type { EventBody, Gate, Person, RunEvent } from '../../src/jobs/run/events.ts';
+import type { Body, EventBody, Gate, Person, RunEvent } from '../../src/jobs/run/events.ts';
+import { RUN_FORMAT } from '../../src/jobs/run/format.ts';
 import type { Plan, ScriptStep } from '../../src/modules/contract/plan.ts';
 
 export const OLGA: Person = { id: 'olga', name: 'Olga', slack: 'UOPERATOR' };
@@ -45,9 +46,10 @@ export function buildPlan(steps: ScriptStep[], extra: Partial<Plan> = {}): Plan 
   };
 }
 
-export function requested(plan: Plan, gate: Partial<Gate> = {}): EventBody {
+export function requested(plan: Plan, gate: Partial<Gate> = {}): Body<'run.requested'> {
   return {
     type: 'run.requested',
+    format: RUN_FORMAT,
     command: plan.title,
     plan,
     planHash: hashJson(plan),

@@ -33,7 +33,7 @@ describe('an open run that version 1.0.0 has planned', () => {
   /** Stores a deploy without a format number, followed by these events, and starts a worker. */
   async function leaveBehind(...later: EventBody[]): Promise<void> {
     const request = requested(buildPlan([changeStep('install', ['redis-01'])]), { approvals: 0 });
-    const events = buildLog([request, ...later], Date.now());
+    const events = buildLog([{ ...request, format: undefined }, ...later], Date.now());
     const state = reduce(RUN, events);
     if (state === undefined) throw new Error('The log is empty.');
     await tryAppend(base.store, RUN, events, state);
