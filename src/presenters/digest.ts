@@ -88,16 +88,6 @@ export function buildDigest(facts: DigestFacts): Digest {
   };
 }
 
-const ENDINGS = {
-  ok: 'done',
-  failed: 'failed',
-  rejected: 'rejected',
-  expired: 'expired',
-  refused: 'refused',
-  cancelled: 'cancelled',
-  abandoned: 'abandoned',
-} as const;
-
 const list = (title: string, lines: readonly Text[]): Part[] =>
   lines.length === 0 ? [] : [{ kind: 'lines', lines: [[bold(title)], ...lines.map((line) => say`• ${line}`)] }];
 
@@ -149,7 +139,7 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
       ...list(
         'Since yesterday',
         changes.map((run) => {
-          const how = run.ending === undefined ? 'running' : ENDINGS[run.ending.ending];
+          const how = run.ending?.ending === 'ok' ? 'done' : (run.ending?.ending ?? 'running');
           return say`${link(formatLink(run.runId), run.command)}, ${run.person.name}: ${how}`;
         }),
       ),

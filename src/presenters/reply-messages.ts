@@ -1,5 +1,5 @@
 import { BusyError, ExternalError, HostError, KeybuzzError, explainError } from '../core/errors.ts';
-import { count, withoutFullStop } from '../core/text.ts';
+import { capitalise, count, withoutFullStop } from '../core/text.ts';
 import type { LockInfo } from '../jobs/locks/locks.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import { alertLine, alertsMessage } from './alert-messages.ts';
@@ -11,8 +11,8 @@ import type { Reply, UsageLine } from './reply.ts';
 import { bold, code, command as typed, join, person, quoted, say, time, type Text } from './message/rich-text.ts';
 import { groupBy } from './run/changes.ts';
 import { runDetails } from './run/details.ts';
-import { describeCancel } from './run/messages.ts';
 import { readableOutput } from './run/output.ts';
+import { describeCancel } from './run/progress.ts';
 import type { RunView } from './run/view.ts';
 
 type Of<Kind extends Reply['kind']> = Extract<Reply, { kind: Kind }>;
@@ -134,15 +134,6 @@ function reviewsMessage({ runs }: Of<'reviews'>): Message {
   };
 }
 
-const DECIDED = {
-  approved: 'Approved',
-  rejected: 'Rejected',
-  cancelled: 'Cancelled',
-  resumed: 'Resumed',
-  abandoned: 'Abandoned',
-  reviewed: 'Reviewed',
-} as const;
-
 function decidedMessage({ state, decision }: Of<'decided'>): Message {
   const { command, status, approval, plan } = state;
   if (decision === 'cancelled' && status === 'running') {
@@ -151,7 +142,7 @@ function decidedMessage({ state, decision }: Of<'decided'>): Message {
   }
   const missing = decision === 'approved' && approval !== undefined ? approval.needed - approval.given.length : 0;
   return {
-    title: [`${DECIDED[decision]} ${command}`],
+    title: [`${capitalise(decision)} ${command}`],
     lines: missing > 0 ? [[`${count(missing, 'more approval')} needed`]] : [],
   };
 }

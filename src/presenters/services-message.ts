@@ -9,6 +9,7 @@ import {
   toStopped,
   URLS_CHECK,
 } from '../modules/contract/services.ts';
+import { failedReadMessage } from './app-messages.ts';
 import { choiceRows } from './choices.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
@@ -105,16 +106,8 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
 
 /** The answer to `logs <host> <service>`. */
 export function serviceLogMessage(state: RunState): Message {
-  const { ending, reason = '', fix = '' } = state.ending ?? {};
   const others = choiceRows(state.plan.alternatives ?? []);
-  if (ending !== 'ok') {
-    return {
-      mark: 'failed',
-      title: [bold(`Can't read the log of ${state.plan.subject}`)],
-      lines: [quoted(`${reason} ${fix}`)],
-      parts: others,
-    };
-  }
+  if (state.ending?.ending !== 'ok') return { ...failedReadMessage(state, 'read the log of'), parts: others };
   const { tail = [] } = state.steps[0]?.hosts[0] ?? {};
   const text = tail.map((line) => line.replace(/^ /, '')).join('\n');
   const log: Part[] = text.trim() === '' ? paragraph(['No output']) : [{ kind: 'output', text, keep: 'end' }];

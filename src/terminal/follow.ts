@@ -24,7 +24,7 @@ export interface FollowOptions {
   withDiff: boolean;
 }
 
-/** A step that has ended since the last state, on a line. */
+/** The line for a step that has ended between two states. There is no line for any other step. */
 function stepLines(before: StepState | undefined, after: StepState, style: Style): string[] {
   const { status, title, reason } = after;
   if (status === before?.status || status === 'pending' || status === 'running') return [];
@@ -52,7 +52,7 @@ function turnLines(before: RunState, after: RunState, style: Style): string[] {
 const diffAction = (state: RunState, command: string): Action[] =>
   isDiffLong(state) ? [{ id: 'retry', value: `${command} --diff`, label: 'Full diff' }] : [];
 
-/** What a run waits for people to decide; undefined when it doesn't. */
+/** The question that a run waits for people to answer. Undefined if the run is not waiting for people. */
 export function findQuestion(state: RunView, approvers: Approvers): Message | undefined {
   if (state.status === 'paused') return pausedMessage(state);
   if (state.status !== 'waiting-approval') return undefined;
@@ -100,8 +100,8 @@ export function endMessage(
 }
 
 /**
- * What happened between two states of a run: its steps, its plan, a question to people and how it ended. There may be
- * many events between them.
+ * The lines for what happened between two states of a run: finished steps, its plan, a question, and its result. Many
+ * events may lie between the two states.
  */
 export function progressLines(before: RunState, after: RunView, options: FollowOptions): string[] {
   const { style, approvers, withDiff } = options;
@@ -128,7 +128,7 @@ export function progressLines(before: RunState, after: RunView, options: FollowO
   ];
 }
 
-/** What the run does now, for a line that is replaced by the next one. */
+/** The status line that shows what the run is doing now. The next status line overwrites it. */
 export function currentLine(state: RunView, style: Style): string {
   const { title, lines: [detail = title] = [] } = runMessage(state);
   return `${paint('›', 'cyan', style)} ${clip(plainLine(isRolling(state.plan) ? title : detail, style), style.columns - 3)}`;

@@ -63,7 +63,7 @@ export async function prepareRun(
   if (values['break-glass'] !== undefined) {
     const [reason, code] = [String(values['break-glass']), readCode(command, values)];
     authoriseBreakGlass(context, plan);
-    // Skipping the approval must not skip its code.
+    // If the approval would need a one-time code, skipping the approval needs a code too.
     const isCodeNeeded =
       context.policy.totp.breakGlass || needsCode(context.policy, { gate: gateFor(context.policy, plan) });
     if (isCodeNeeded) requireCode(code);
@@ -86,7 +86,7 @@ function shownTime(seconds: number): string {
   return seconds % 3600 === 0 ? `${seconds / 3600} h` : `${seconds / 60} min`;
 }
 
-/** "If it changes anything, it needs 1 approval from operator or admin within 1 h." */
+/** Describes the approvals: "If it changes anything, it needs 1 approval from operator or admin within 1 h." */
 function approvalsNeeded({ policy }: RequestContext, plan: Plan): NonNullable<Permitted['needs']> {
   const { approvals, expiresAfterSeconds, isSelfAllowed } = gateFor(policy, plan);
   if (approvals === 0) return { approvals, sentence: 'No approval needed.' };

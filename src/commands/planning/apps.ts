@@ -1,13 +1,7 @@
 import { readStep, releaseSteps, type AppTarget, type ReleaseRequest } from '../../modules/apps/app-steps.ts';
 import { APPS_MODULE, splitName } from '../../modules/contract/apps.ts';
 import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
-import { planRequest, type PlannedRun, type PlanSources } from './plan.ts';
-
-/** Lists the apps of all namespaces. */
-export function planApps(sources: PlanSources): PlannedRun {
-  const { plan } = planRequest({ verb: 'status', module: APPS_MODULE }, sources);
-  return { plan: { ...plan, title: 'apps', verb: 'apps' } };
-}
+import type { PlannedRun, PlanSources } from './plan.ts';
 
 /**
  * Finds the namespace of an app among those that were last seen; the cluster has the last word. For a name that they don't

@@ -7,7 +7,7 @@ import { planRequest, type PlannedRun, type PlanSources } from './plan.ts';
 
 const BACKUP_JOB = 'A job on the backup host must not hold up other runs, or suppress alerts.';
 
-/** They show or need the recovery sheet, so they make no run: see src/cli/recovery.ts. */
+/** These commands show or need the recovery sheet, so they start no run. See src/cli/recovery.ts. */
 export const RECOVERY_COMMANDS = ['backup key', `restore ${OWN_STATE}`];
 
 function refuseRecovery(command: string): void {
@@ -16,7 +16,7 @@ function refuseRecovery(command: string): void {
   throw new CommandError(`\`${command}\` only works in a terminal.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
 }
 
-/** Throws CommandError unless it is a source that is backed up. */
+/** Finds a source of backups by its name. Throws CommandError if nothing of that name is backed up. */
 function findSource(name: string, { modules, inventory }: PlanSources): Source {
   const sources = listSources(modules, inventory);
   const source = sources.find((one) => one.name === name);
@@ -39,8 +39,8 @@ function findSource(name: string, { modules, inventory }: PlanSources): Source {
 }
 
 /**
- * `status`, `validate` or `backup` of a module. Only the module `backup` takes a source; empty: all of them.
- * Throws CommandError.
+ * Plans `status`, `validate` or `backup` of a module. Only the module `backup` takes a source, and an empty source
+ * means all sources. Throws CommandError.
  */
 export function planWithSource(
   request: { verb: string; module: string; source: string },
@@ -76,7 +76,8 @@ export function planRestore(name: string, request: Omit<RestoreRequest, 'source'
     subject: request.isCopy ? `a copy of ${name}` : name,
     module: cluster?.name ?? BACKUP,
     steps,
-    // Not the cluster's other locks: HAProxy's would hold up the failover of other clusters.
+    // The cluster's other locks are not taken, because the lock of HAProxy would hold up the failover of other
+    // clusters.
     locks: request.isCopy ? [] : [BACKUP, ...(cluster === undefined ? [] : [cluster.name])],
     ...(!request.isCopy && cluster === undefined && { host: { name: source.hosts[0]?.name ?? name, goesDown: false } }),
     isRefusable: true,

@@ -16,7 +16,7 @@ import { hostServices } from '../../modules/services/index.ts';
 import { modulesOn } from './locks.ts';
 import type { PlanSources } from './stages.ts';
 
-/** The modules with a role on this host; with `isServing` only those that listen on a port there. */
+/** The modules with a role on this host. With `isServing`, a module must also listen on a port there. */
 function listResidents(host: string, isServing: boolean, { inventory, modules }: PlanSources): string[] {
   const hosts = select(inventory, { name: host });
   return modules
@@ -35,8 +35,8 @@ function listDisturbed(host: string, sources: PlanSources): string[] {
 }
 
 /**
- * The modules whose host a module changes, as `base` and `backup` do. None if it only changes its own part of a shared
- * host: its ports in an HAProxy, or the apps in Kubernetes.
+ * The modules that serve on a host which another module changes, as `base` and `backup` do. The list is empty if that
+ * module only changes its own part of a shared host: its ports in HAProxy, or the apps in Kubernetes.
  */
 function listOwners(host: string, module: string, sources: PlanSources): string[] {
   const serving = listResidents(host, true, sources);
@@ -58,7 +58,7 @@ function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scop
   if (module === undefined || module.name === hostServices.name) {
     // The steps that modules add to the work on a host count as work on that host, wherever they run.
     if (host !== undefined) return [...disturbed, ...on(host, [stage.module])];
-    // A log shows a module's data, and a replaced key gets its passwords.
+    // A log exposes a module's data, and a host with a replaced key receives the module's passwords.
     const exposed = steps.filter((step) => step.kind !== 'enroll' || !step.onlyNew).flatMap(targetsOfStep);
     return [{ ...own, hosts: [...own.hosts, ...checked] }, ...ofOwners(exposed)];
   }

@@ -288,10 +288,10 @@ export function refusal(
   group?: string,
 ): RefusedError {
   const { insteadOf } = permission;
-  const ask = insteadOf.length === 0 ? 'policy.yaml allows this to nobody.' : `Ask ${joinWithOr(insteadOf)}.`;
+  const advice = insteadOf.length === 0 ? 'policy.yaml allows this to nobody.' : `Ask ${joinWithOr(insteadOf)}.`;
   return new RefusedError(`You can't ${what}.`, {
     code: 'KEYBUZZ_NOT_ALLOWED',
-    fix: actor.isMapped ? ask : howToBeMapped(actor),
+    fix: actor.isMapped ? advice : howToBeMapped(actor),
     group: actor.isMapped && actor.via === 'slack' && insteadOf.length > 0 ? group : undefined,
   });
 }

@@ -61,7 +61,7 @@ function onlyReads({ verb, values }: Parsed<Verb>): boolean {
 }
 
 /** The answer when nothing can be done at once. `isErrorUseful`: it names the word that is wrong. */
-function askBack(
+function errorWithChoices(
   error: CommandError,
   { limit, ifNone }: Interpretation,
   { choices, hasMore, isForbidden }: Awaited<ReturnType<typeof keepUsable>>,
@@ -108,7 +108,7 @@ async function resolve(context: CommandContext, words: string[], error: CommandE
     if (onlyReads(command)) return run({ ...context, alternatives }, command);
   }
   const isErrorUseful = !MISPLACED.includes(error.code) || (hasWrongWord && error.code !== UNKNOWN);
-  throw askBack(error, interpretation, usable, isErrorUseful);
+  throw errorWithChoices(error, interpretation, usable, isErrorUseful);
 }
 
 /** True for a text that only the grammar may read. */

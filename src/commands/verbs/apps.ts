@@ -6,8 +6,8 @@ import { offerRollback, rolloutLayout } from '../../presenters/run/release.ts';
 import { changeVerb, readVerb, wordsFor } from '../define/run-verbs.ts';
 import { BREAK_GLASS_FLAGS } from '../grammar/parameters.ts';
 import type { Flag, Parameter } from '../grammar/spec.ts';
-import { locateApp, planAppRead, planApps, planRelease } from '../planning/apps.ts';
-import type { PlannedRun } from '../planning/plan.ts';
+import { locateApp, planAppRead, planRelease } from '../planning/apps.ts';
+import { planRequest, type PlannedRun } from '../planning/plan.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
 import { listRequests } from '../policy/run-rights.ts';
 
@@ -53,7 +53,10 @@ export const apps = readVerb({
   policy: [],
   readsAs: 'status',
   examples: ['apps'],
-  plan: (_, sources) => ({ ...planApps(sources), what: 'list the apps' }),
+  plan: (_, sources, command) => ({
+    plan: { ...planRequest({ verb: 'status', module: APPS_MODULE }, sources).plan, ...command },
+    what: 'list the apps',
+  }),
   words: wordsFor('list of the', 'Listing the', 'Listed the', 'List the'),
   answer: ({ steps }) => appsMessage(steps[0]?.checks ?? []),
 });

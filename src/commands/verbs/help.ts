@@ -27,7 +27,9 @@ export function groupBySection(verbs: readonly Verb[]): [title: string, verbs: V
 const needsModule = ({ parameters }: Verb): boolean =>
   Object.values(parameters).some(({ kind, isOptional, takesHost }) => kind === 'module' && !isOptional && !takesHost);
 
-/** Whether `<verb> <module>` is a command. No module lists the verbs that work on its nodes or its backups. */
+/**
+ * Whether `<verb> <module>` is a valid command. The verbs for nodes and backups follow from the module's definition.
+ */
 export function offers(module: Module, verb: string): boolean {
   const hasNodes = module.leave !== undefined && module.roles !== undefined;
   if (['backup', 'restore'].includes(verb)) return hasNodes && module.backups !== undefined;
@@ -43,7 +45,10 @@ function isOffered(spec: Verb, modules: readonly Module[]): boolean {
   return !needsModule(spec) || modules.some((module) => offers(module, spec.name));
 }
 
-/** True when the policy lets them use it on this module, or on anything at all. Whoever may start a run may also steer it. */
+/**
+ * True if the policy lets the person use the command on `module`, or on anything if `module` is omitted. Whoever may
+ * start a run may also steer it.
+ */
 export function mayUse(
   { policy, actor, grammar }: Pick<CommandContext, 'policy' | 'actor' | 'grammar'>,
   { policy: names, steers }: Verb,
@@ -124,7 +129,7 @@ export const TASKS: readonly UsageLine[] = [
 
 const MORE = '`help deploy` explains a command, `help redis` a module, `help all` lists everything you may use.';
 
-/** The task with a module that the person may use it on, if it names one. */
+/** If the person may not use a task on its example module, this names another module or drops the task. */
 function adaptTask(context: CommandContext, task: UsageLine): UsageLine[] {
   const [name = '', example] = task.usage.split(' ');
   const spec = context.grammar.verbs.find((one) => one.name === name);
@@ -133,7 +138,7 @@ function adaptTask(context: CommandContext, task: UsageLine): UsageLine[] {
   return module === undefined ? [] : [{ ...task, usage: `${name} ${module.name}` }];
 }
 
-/** The most important commands, or all of them and the modules. */
+/** Lists the most important commands. With `isWhole`, it lists all commands and all modules. */
 function overview(context: CommandContext, isWhole: boolean): HelpReply {
   const { actor, modules } = context;
   const commands = listUsable(context);

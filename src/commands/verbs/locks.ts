@@ -33,14 +33,14 @@ function prepareList(context: RequestContext): Permitted {
   };
 }
 
-/** Throws BusyError when a run or somebody else holds it. */
+/** Throws BusyError when a run or somebody else holds the lock. */
 async function refuseIfHeld({ engine, actor }: RequestContext, lock: string): Promise<void> {
   const holder = (await engine.locks()).find((one) => one.lock === lock);
   if (holder !== undefined && (holder.run !== '' || holder.ownerId !== actor.person.id))
     throw heldBySomeoneElse(holder);
 }
 
-/** The run that holds a lock. One whose log is lost or broken counts as touching nothing, so that its lock can be freed. */
+/** Finds the run that holds a lock. A run whose log is lost or broken gets no scopes, so that its lock can be freed. */
 async function findHoldingRun({ engine }: RequestContext, lock: string): Promise<Holding | undefined> {
   const runId = (await engine.locks()).find((one) => one.lock === lock)?.run ?? '';
   if (runId === '') return undefined;

@@ -23,7 +23,7 @@ import {
 import { ALL, type Flag } from '../grammar/spec.ts';
 import { planAdoptAll } from '../planning/adopt-all.ts';
 import { planWithSource } from '../planning/backups.ts';
-import { planRequest } from '../planning/plan.ts';
+import { planRequest, type Command, type ModuleRequest, type PlanSources } from '../planning/plan.ts';
 import { planUpdate } from '../planning/rolling.ts';
 import { authorise } from '../policy/request-context.ts';
 
@@ -43,6 +43,11 @@ const EMERGENCY = {
   kind: 'host',
   summary: 'the host of a lost primary: power it off, then promote the most recent replica (postgresql)',
 } as const satisfies Flag;
+
+/** Plans the module's operation that is named like the command. */
+function planOperation(args: Omit<ModuleRequest, 'verb'>, sources: PlanSources, { verb }: Command) {
+  return planRequest({ ...args, verb }, sources);
+}
 
 const DEPLOY: Presenter = {
   words: wordsFor('deploy of', 'Deploying', 'Deployed', 'Deploy'),
@@ -85,7 +90,7 @@ export const deploy = changeVerb({
   parameters: { module: MODULE_OR_ALL },
   flags: { prune: PRUNE, override: OVERRIDE, ...BREAK_GLASS_FLAGS },
   examples: ['deploy redis', 'deploy all', 'deploy redis --override NTP is being moved'],
-  plan: ({ module, prune, override }, sources) => planRequest({ verb: 'deploy', module, prune, override }, sources),
+  plan: planOperation,
   ...DEPLOY,
 });
 
@@ -100,7 +105,7 @@ export const repair = changeVerb({
   },
   flags: BREAK_GLASS_FLAGS,
   examples: ['repair redis', 'repair redis redis-01', 'repair postgresql old_backup'],
-  plan: ({ module, target }, sources) => planRequest({ verb: 'repair', module, target }, sources),
+  plan: planOperation,
   words: wordsFor('repair of', 'Repairing', 'Repaired', 'Repair'),
   unchanged: upToDate,
   retry: (run) => ({ id: 'status', value: run.plan.module, label: 'Check again' }),
@@ -118,7 +123,7 @@ export const failover = changeVerb({
     'failover redis --break-glass redis-01 is dying and nobody else is awake',
     'failover postgresql --emergency db-master-01',
   ],
-  plan: ({ module, emergency }, sources) => planRequest({ verb: 'failover', module, emergency }, sources),
+  plan: planOperation,
   words: wordsFor('failover of', 'Failing over', 'Failed over', 'Fail over'),
   report: failoverReport,
 });
@@ -130,7 +135,7 @@ export const drill = changeVerb({
   risk: 'disruptive',
   parameters: { module: MODULE },
   examples: ['drill redis'],
-  plan: ({ module }, sources) => planRequest({ verb: 'drill', module }, sources),
+  plan: planOperation,
   words: wordsFor('failover drill of', 'Testing failover of', 'Tested failover of', 'Kill the primary of'),
   report: drillReport,
 });
@@ -209,7 +214,7 @@ export const migrate = changeVerb({
   parameters: { module: MODULE },
   flags: BREAK_GLASS_FLAGS,
   examples: ['migrate postgresql'],
-  plan: ({ module }, sources) => planRequest({ verb: 'migrate', module }, sources),
+  plan: planOperation,
   words: wordsFor('migration of', 'Migrating', 'Migrated', 'Migrate'),
   unchanged: upToDate,
   report: failoverReport,
@@ -223,7 +228,7 @@ export const remove = changeVerb({
   parameters: { module: MODULE },
   flags: BREAK_GLASS_FLAGS,
   examples: ['remove redis'],
-  plan: ({ module }, sources) => planRequest({ verb: 'remove', module }, sources),
+  plan: planOperation,
   words: wordsFor('removal of', 'Removing', 'Removed', 'Remove'),
   unchanged: sayDone,
   // Only an assistant's proposal can wait for approval with nothing to remove.

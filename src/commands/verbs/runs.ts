@@ -53,7 +53,7 @@ interface HostWork {
 
 function mostRelevant(works: readonly HostWork[]): HostWork | undefined {
   const started = works.filter(({ host }) => host.attempt > 0);
-  // Of equals the last: later steps tell more.
+  // Among results with the same status the last one wins, because later steps tell more.
   const ofStatus = (status: HostState['status']) => started.filter(({ host }) => host.status === status).at(-1);
   return LOG_PRIORITY.map(ofStatus).find((work) => work !== undefined);
 }
@@ -66,8 +66,8 @@ function unknown(what: 'step' | 'host', word: string, state: RunState, candidate
 }
 
 /**
- * The step and host whose output to show. If one was left out, it prefers failed work, then running work, then what
- * ended last. A host may be given in place of the step. Throws CommandError.
+ * Chooses the step and host whose output to show. If either is omitted, failed work comes first, then running work,
+ * then the work that ended last. A host may be given in place of the step. Throws CommandError.
  */
 export function chooseLog(state: RunState, step: string, host: string): { step: string; host: string } {
   const works = state.steps.flatMap((one) => one.hosts.map((other) => ({ step: one, host: other })));
@@ -94,12 +94,15 @@ export function readRequest(name: string): AccessRequest {
   return { verb: name, module: undefined, targets: [] };
 }
 
-/** `--json` prints a whole reply, so it must lack the output of hosts unless they may use `logs`. */
+/**
+ * Whether the person may use `logs` on a run. Otherwise replies must lack the hosts' output, because `--json` prints
+ * all of a reply.
+ */
 export function mayReadOutput({ policy, actor }: RequestContext, state: RunState): boolean {
   return mayRunAll(policy, actor, listRequests(state, 'logs')).isAllowed;
 }
 
-/** Those of these runs that the actor may see. */
+/** Keeps the runs that the person may see. */
 export function listVisible(context: RequestContext, states: readonly RunState[]): RunState[] {
   return states
     .filter((state) => maySeeRun(context.policy, context.actor, state).isAllowed)
@@ -114,7 +117,7 @@ async function showRun(context: RequestContext, state: RunState): Promise<Reply>
   return { kind: 'run', state: withoutOutput(state), events: events.map(withoutTail) };
 }
 
-/** If other people's runs are among the newest, it looks further back. */
+/** Lists the newest visible runs. If some of the newest runs are hidden, older runs are searched too. */
 async function listRuns(context: RequestContext, limit: number, openOnly: boolean): Promise<RunState[]> {
   const newest = await context.engine.runs({ limit, openOnly });
   const visible = listVisible(context, newest);
@@ -161,10 +164,13 @@ function planServiceLog(context: CommandContext, [host = '', service = '', extra
   return { plan, what: `read logs on ${host}` };
 }
 
-/** Two proquints, give or take a letter. */
+/** Matches a run ID such as `lusab-babad`, even with a letter too many or too few. */
 const RUN_SHAPE = /^[a-z]{4,6}-[a-z]{4,6}$/;
 
-/** Once a cluster is known, any word that is unlike a run ID may be an app. Throws CommandError if more follows an app. */
+/**
+ * Whether a word names an app. Once any app is known, every word that doesn't look like a run ID counts as an app.
+ * Throws CommandError if another word follows a known app.
+ */
 async function meansApp(engine: MonitoredEngine, word: string, next: string): Promise<boolean> {
   const apps = await engine.knownApps();
   const isApp = word.includes('/') || isKnownApp(word, apps);

@@ -39,7 +39,7 @@ function adoptionScope({ plan }: RunState): Part[] {
   return paragraph(['KeyBuzz only records what it has found. No service is changed or restarted.']);
 }
 
-/** The modules that `adopt all` goes without, each with its next step. */
+/** Lists the modules that `adopt all` leaves out, each with what to do about it. */
 export function leftOutModules(state: RunState): Part[] {
   const lines = describeLeftOut(listLeftOutModules(state)).map((line) => quoted(`• ${line}`));
   return lines.length === 0 ? [] : paragraph([bold('Left out')], ...lines);
@@ -56,7 +56,7 @@ function splitModules(state: RunState): { adopted: string[]; remaining: string[]
 
 const adoptsAll = ({ plan }: RunState): boolean => plan.module === '';
 
-/** For those who approve `adopt all`: what it has found, and not adopted yet. */
+/** Tells approvers which modules `adopt all` has found and not adopted yet. */
 function adoptionFacts(state: RunState): Fact[] {
   return adoptsAll(state) ? [{ label: 'Modules', value: [splitModules(state).remaining.join(', ')] }] : [];
 }
@@ -68,7 +68,7 @@ function describeAdoptionProgress(state: RunState): string | undefined {
   return `Adopted: ${adopted.join(', ') || 'none'}. Not adopted: ${remaining.join(', ') || 'none'}.`;
 }
 
-/** What to do about a module's failed checks; nothing without any. */
+/** Advises on a module's failed checks, if there are any. */
 function adviseAfterAdoption({ plan, steps }: RunState, module: string): Text[] {
   const failed = steps
     .filter(({ id }) => moduleOfStep(plan, id) === module)

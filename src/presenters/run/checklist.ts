@@ -15,7 +15,7 @@ export interface ChecklistLine {
   answer: Answer;
   /** What was found, and where. */
   evidence: string;
-  /** When it was found, ISO 8601; left out when nothing was checked. */
+  /** When the result was found, in ISO 8601. It is missing if nothing was checked. */
   at?: string;
 }
 
@@ -50,7 +50,9 @@ function findStep({ plan, steps }: RunState, module: string): StepState | undefi
   return steps.find(({ id }) => stage?.steps.includes(id));
 }
 
-/** One module's results in a sentence: what a line's only check found, or how many of all passed; then what is wrong. */
+/**
+ * Sums up a module's results in one sentence. With `isNamed`, the sentence quotes the only check instead of counting.
+ */
 function sumUp(module: Pick<Module, 'title' | 'checks'>, results: readonly CheckResult[], isNamed: boolean): string {
   const passed = results.filter(({ answer }) => isPassing(answer));
   const [bad, ...more] = results.filter(({ answer }) => !isPassing(answer));
@@ -109,7 +111,7 @@ interface FoundLine extends Pick<ModuleLine, 'section' | 'title'> {
   found: Finding[];
 }
 
-/** Section by section, in each the lines of the modules in their order, then what belongs to no module. */
+/** Finds the lines of the checklist, sorted by section and then by module. */
 function findLines(state: RunState, modules: readonly Module[]): FoundLine[] {
   const lines = modules.flatMap((module) =>
     (module.checklist ?? []).map((line): FoundLine => {
@@ -143,7 +145,9 @@ export function buildChecklist(state: RunState, modules: readonly Module[] = MOD
   return { lines, passing, isComplete: passing === lines.length, blocking: listBlocking(state) };
 }
 
-/** "Can't deploy apps yet: k3s and postgresql are unhealthy."; empty when nothing is blocked. */
+/**
+ * Names the blocked modules: "Can't deploy apps yet: k3s and postgresql are unhealthy." It is empty if there are none.
+ */
 export function blockedSentence({ blocking }: Pick<Checklist, 'blocking'>): string {
   const blockers = blocking.filter(({ blocks }) => blocks.length > 0).map(({ module }) => module);
   if (blockers.length === 0) return '';

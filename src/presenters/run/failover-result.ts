@@ -9,14 +9,14 @@ import { doneMessage } from './messages.ts';
 import { describeLeftovers, describeLosses, formatValue } from './restart-result.ts';
 import { describePassed, newestOfRun, worstOfRun } from './results.ts';
 
-/** What a module's write probe measures, and how people call it. */
+/** The labels of the write probe's measurements, by check ID. */
 const MEASURES: Readonly<Record<string, string>> = {
   outage: 'Write outage',
   'lost-writes': 'Lost writes',
   'two-primaries': 'Two primaries at once',
 };
 
-/** The longest acceptable outage in seconds, as the step that measured it was told. */
+/** The longest acceptable outage in seconds. It is an input of the step that measures the outage. */
 function findOutageTarget(state: RunState): string | undefined {
   const { step } =
     plannedSteps(state).find(({ progress }) =>
@@ -38,7 +38,7 @@ function hostOfSwitch(state: RunState): string {
   return moved?.progress.hosts.find(({ changes }) => changes.length > 0)?.host ?? '';
 }
 
-/** Where the test writes went through, by the facts of the write probe. */
+/** The entry points through which the write probe has sent its test writes. */
 function listEndpoints({ steps }: RunState): string[] {
   const facts = steps.flatMap(({ hosts }) => hosts.flatMap((host) => Object.keys(host.facts)));
   const names = facts.filter((fact) => fact.startsWith('outage-') && fact !== 'outage-seconds');

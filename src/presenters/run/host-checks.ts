@@ -26,14 +26,14 @@ export function listServed(state: RunSteps): Served[] {
   });
 }
 
-/** What the person may not check is unknown, so the host can't be called healthy. */
+/** A module that the person may not check counts as unknown, so that the host is not called healthy. */
 function listHidden({ plan }: RunSteps): CheckResult[] {
   const { hidden = [] } = plan.membership ?? {};
   if (hidden.length === 0) return [];
   return [{ check: 'access', answer: 'unknown', value: '', text: `You can't check ${listNames(hidden)}` }];
 }
 
-/** The results about the host itself. One that KeyBuzz has never deployed lacks its settings, which is no fault. */
+/** The results about the host itself. A host that KeyBuzz has never deployed lacks our settings, which is no fault. */
 export function listOwnResults(state: RunSteps): CheckResult[] {
   const { checks = [], management } = findChecked(state, 'base') ?? {};
   const isAboutHealth = ({ check }: CheckResult) =>

@@ -10,7 +10,7 @@ const COMPARE = code('ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub');
 const WARNING: Text = [{ kind: 'mark', mark: 'degraded' }];
 const CONFLICTING = 'conflicting-host-key';
 
-/** Headings by the kind of change. What needs a look comes first, since nobody compares 52 fingerprints. */
+/** The headings of the plan, by kind of change. Suspicious keys come first, because nobody compares 52 fingerprints. */
 const HEADINGS: Readonly<Record<string, (keys: number) => Text[]>> = {
   [CONFLICTING]: (keys) => [
     say`${WARNING} ${bold(count(keys, 'key differs', 'keys differ'))} from the worker's ${USER_FILE}`,
@@ -32,7 +32,7 @@ function leftOutParts({ preview }: RunState): Part[] {
 /** The plan of `enroll`: every fingerprint in full, then the hosts that are left out. */
 function hostKeyParts(state: RunState): Part[] {
   const groups = Object.entries(HEADINGS).flatMap(([kind, heading]): Part[] => {
-    // Without the usual type, a row fits in 80 columns.
+    // The usual key type is omitted, so that a row fits in 80 columns.
     const rows = changesOfKind(state, kind).map(({ host, detail }) => [
       [host],
       [code(detail.replace('ssh-ed25519 ', ''))],
@@ -42,7 +42,7 @@ function hostKeyParts(state: RunState): Part[] {
   return [...groups, ...leftOutParts(state)];
 }
 
-/** A warning for approvers who don't open the plan; nothing when no key differs. */
+/** Warns approvers who don't open the plan if a host's key differs from the known key. */
 function conflictLines(state: RunState): Text[] {
   const hosts = changesOfKind(state, CONFLICTING).map(({ host }) => host);
   return hosts.length === 0

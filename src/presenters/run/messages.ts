@@ -17,6 +17,8 @@ import { paragraph, type Message, type Part } from '../message/message.ts';
 import { addressee, bold, code, join, person, quoted, say, time, type Text } from '../message/rich-text.ts';
 import {
   cleanupLines,
+  describeCancel,
+  describeKeptData,
   hostProgress,
   runningDetail,
   stepDetail,
@@ -36,7 +38,7 @@ import {
 } from './rolling.ts';
 import { newestOfRun, worstOfRun } from './results.ts';
 
-/** "Requested by Olga · approved by Marc · `gomaz-zihos`". */
+/** The small print that says whose run it is: "Requested by Olga · approved by Marc · `gomaz-zihos`". */
 export function footer(state: RunState): Part {
   const { approval, breakGlass, person: requester, runId } = state;
   const approvers =
@@ -50,30 +52,13 @@ export function footer(state: RunState): Part {
   return { kind: 'note', text: join(parts, ' · ') };
 }
 
-/** What a cancel would stop, and what not. */
-export function describeCancel(state: RunState): string {
-  if (isRolling(state.plan))
-    return 'Running steps finish, and their hosts rejoin their clusters. No other host starts.';
-  if (state.plan.app !== undefined) return 'A rollout that has begun continues, and is rolled back only if it fails.';
-  const busy = [...hostProgress(state)].filter(([, progress]) => progress === 'running').map(([host]) => host);
-  const cleanup = state.plan.steps.filter(isAlways).map(({ title }) => title);
-  const idle = hasTouched(state) ? 'The changes so far stay.' : 'Nothing was started yet.';
-  return [
-    busy.length === 0
-      ? idle
-      : `${listNames(busy)} ${busy.length === 1 ? 'finishes its' : 'finish their'} current step.`,
-    'Nothing new starts.',
-    ...(cleanup.length === 0 || busy.length === 0 ? [] : [`Clean-up follows: ${cleanup.join(', ')}.`]),
-  ].join(' ');
-}
-
 function cancelAction(state: RunView): Action[] {
   if (state.cancel !== undefined || !state.plan.steps.some(isChange)) return [];
   const confirm = { question: `Cancel ${state.words.noun}?`, text: describeCancel(state), yes: 'Cancel run' };
   return [{ id: 'cancel', value: state.runId, label: 'Cancel run', confirm }];
 }
 
-/** The run's message while it works or waits. */
+/** The message of a run that is working or waiting. */
 function workingMessage(state: RunView): Message {
   const { words } = state;
   const common = { parts: [footer(state)], actions: cancelAction(state) };
@@ -123,7 +108,7 @@ function workingMessage(state: RunView): Message {
   }
 }
 
-/** The cause, or else the first failed check, as a sentence: "HAProxy does not route to the primary". */
+/** Says why a module is unhealthy: the known cause, or else the first failed check. */
 function unhealthyBecause(state: RunView): string {
   const results = newestOfRun(state);
   const bad = results.find(({ answer }) => answer === 'fail') ?? results.find(({ answer }) => answer === 'unknown');
@@ -140,18 +125,8 @@ function withReason(title: Text, reason: string): Text {
   return reason === '' ? title : say`${title}: ${withoutFullStop(reason)}`;
 }
 
-/** Failed preflight checks in a message; `status` shows them all. */
+/** A refusal lists this many failed preflight checks. `status` shows all of them. */
 const CHECKS_SHOWN = 3;
-
-/** Where a repair or restore has moved a node's old data. */
-function describeKeptData({ steps }: RunState): Text[] {
-  const places = steps
-    .flatMap(({ hosts }) => hosts)
-    .flatMap(({ host, facts: { 'kept-data': path } }) =>
-      path === undefined ? [] : [say`The old data of ${host} is in ${code(path)}.`],
-    );
-  return places.length === 0 ? [] : [...places, ['Delete it when you no longer need it.']];
-}
 
 /** The title for a command that brings its subject into a desired state, and has found it in that state. */
 export function upToDate({ plan }: RunState): string {
@@ -213,7 +188,7 @@ export function rollingReport(state: RunView, words: RollingWords): Report | und
   return result && { result, summary: hasTouched(state) ? { ...result, lines: [], parts: [], actions: [] } : result };
 }
 
-/** How a run ended, in one line, with what people must know about its hosts below it. */
+/** The common message of an ended run. The title says how the run ended, and the lines describe its hosts. */
 function endedMessage(state: RunView): Message {
   const { ending, approval, cancel, previewOnly, preview } = state;
   const { words } = state;
@@ -222,7 +197,7 @@ function endedMessage(state: RunView): Message {
   const cleanup = cleanupLines(state);
   const done = state.presenter.progress?.(state) ?? whatIsDone(state);
   const rest = [...describeOutages(state), ...describeKeptData(state), ...cleanup, ...(done === '' ? [] : [[done]])];
-  // A run whose plan changes on the way needs a second approval.
+  // A run can be rejected or expire after its first change, because a changed plan needs a second approval.
   const soFar = hasTouched(state) && { lines: rest };
   switch (ending?.ending) {
     case 'failed': {
@@ -281,7 +256,10 @@ function endedMessage(state: RunView): Message {
   }
 }
 
-/** "Can't deploy redis: the disk of redis-02 is full". Of several failed preflight checks the first are listed below it. */
+/**
+ * The text of a refusal: "Can't deploy redis: the disk of redis-02 is full". If several preflight checks have failed,
+ * the first few are listed below the title.
+ */
 function refusal(state: RunView): Pick<Message, 'title' | 'lines'> {
   const { reason = '', fix = '' } = state.ending ?? {};
   const title = [bold(`Can't ${state.plan.title.replace(/^\S+/, (name) => state.presenter.infinitive ?? name)}`)];
@@ -293,7 +271,7 @@ function refusal(state: RunView): Pick<Message, 'title' | 'lines'> {
   return { title: withReason(title, `${failed.length} preflight checks failed`), lines: [...shown, ...more, next] };
 }
 
-/** What to do about failed preflight checks: deploy the module that they belong to, or try again. */
+/** The buttons of a refused run: a remedy for the failed preflight checks, or else another try. */
 function afterRefusal(state: RunView): Action[] {
   if (state.plan.app !== undefined) return [];
   if (state.steps.some((step) => step.isUnenrolled)) return [ENROLL_ALL];
@@ -310,7 +288,7 @@ function afterRefusal(state: RunView): Action[] {
     : [{ id: 'retry', value: state.command, label: 'Try again' }];
 }
 
-/** The run's own message: where it stands, edited as it goes on. When it has ended it is one line without buttons. */
+/** The message that shows where a run stands. Slack edits it while the run continues. */
 export function runMessage(state: RunView): Message {
   if (state.status === 'paused') {
     const title = [bold(`${capitalise(state.words.noun)} is paused`)];
@@ -321,7 +299,7 @@ export function runMessage(state: RunView): Message {
   return state.proposal === undefined ? message : { ...message, parts: [...(message.parts ?? []), footer(state)] };
 }
 
-/** The last message of a run that changed something: an edit notifies nobody, this does. */
+/** The result of a run that has changed something. It is a new message, because an edit notifies nobody. */
 export function resultMessage(state: RunView): Message {
   const result = state.presenter.report?.(state)?.result ?? endedMessage(state);
   const message = { ...result, to: addressee(state.person) };
@@ -329,7 +307,7 @@ export function resultMessage(state: RunView): Message {
   return losses.length === 0 ? message : { ...message, lines: [...(message.lines ?? []), ...losses] };
 }
 
-/** True for hosts of steps that have started: later steps say nothing about them yet. */
+/** True if a step on this host has started. */
 function hasBegun({ steps }: RunState, name: string): boolean {
   return steps.some(({ startedAt, hosts }) => startedAt !== undefined && hosts.some(({ host }) => host === name));
 }
@@ -372,7 +350,7 @@ function describePausedStep(state: RunView): Pick<Message, 'lines' | 'parts' | '
   };
 }
 
-/** What becomes of the hosts' work, for people to decide: resume or abandon. */
+/** Asks people to resume or abandon a paused run, and says what is known about its hosts. */
 export function pausedMessage(state: RunView): Message {
   const { words } = state;
   const { reason = '' } = state.pause ?? {};
@@ -393,7 +371,7 @@ export function pausedMessage(state: RunView): Message {
   };
 }
 
-/** A paused or expired message after somebody has dealt with it: one line, no buttons. */
+/** The single line that replaces a question after somebody has answered it: "Resumed by Olga, 14:02". */
 export function answeredLine(what: string, who: Person | undefined, iso: string): Message {
   const by = who === undefined ? '' : say` by ${person(who)}`;
   return { mark: 'healthy', title: say`${what}${by}, ${time(iso)}` };

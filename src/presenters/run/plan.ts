@@ -22,16 +22,16 @@ import { describePassed } from './results.ts';
 import { estimateTime, leftOutParts, listMissed, summarizeTurns } from './rolling.ts';
 import type { RunView } from './view.ts';
 
-/** A diff of at most this many lines is shown in the message; a longer one is attached as a file. */
+/** A diff of at most this many lines is shown in the message. A longer diff is attached as a file. */
 const INLINE_LINES_MAX = 20;
 
 /** An approval request names this many of the objects that a run would lose. */
 const LOSSES_SHOWN = 5;
 
-/** The diffs and package versions of a plan as one text; empty without any. */
+/** Joins the diffs and package versions of a plan into one text, which is empty if there are none. */
 export function joinDiffs({ preview }: Pick<RunState, 'preview'>): string {
   const updates = (preview?.changes ?? []).filter(({ kind }) => kind === 'update');
-  // The message itself has room for a few.
+  // Up to six updates fit in the message. A longer list goes into the diff.
   const lists = [...groupBy(updates.length > 6 ? updates : [], ({ host }) => host)].map(([host, own]) => ({
     host,
     text: own.map(({ target, detail }) => `${target} ${detail}`).join('\n'),
@@ -51,7 +51,7 @@ function isFirstStart(step: Step, changes: readonly Change[]): boolean {
   return hostsOfStep(step).every(isNewOn) && services.every(({ detail }) => detail === 'enabled' || detail === 'start');
 }
 
-/** "Disruptive: HAProxy reloads": the risk of what really changes, and what people notice. */
+/** Names the risk of the steps that change something, and what users will notice: "Disruptive: HAProxy reloads". */
 export function describeRisk({ plan, preview, gate }: RunState): string {
   const changed = new Set(preview?.changes.map(({ step }) => step));
   const worst = plan.steps.filter(({ id, risk }) => changed.has(id) && riskAtLeast(risk, gate.risk));
@@ -74,14 +74,14 @@ export function changeParts(state: RunState): Part[] {
   });
 }
 
-/** The tests of a proposal. They write, but leave nothing behind, so they are not among its changes. */
+/** Lists the tests in an assistant's proposal. Tests leave nothing behind, so they are not among the changes. */
 function testLines({ proposal, plan }: RunState): Text[] {
   if (proposal === undefined || isRolling(plan) || plan.host !== undefined) return [];
   const tests = plan.steps.filter((step) => hasEffect(step) && !isChange(step));
   return tests.length === 0 ? [] : [[bold('Tests')], ...tests.map(({ title }) => [`• ${title}`])];
 }
 
-/** As output, in which nothing is markup: it must not pass for KeyBuzz's own words. */
+/** Shows the assistant's reason as plain output, so that it can't pass for KeyBuzz's own words. */
 function reasonParts({ proposal }: RunState): Part[] {
   if (!proposal?.reason) return [];
   return [
@@ -90,7 +90,7 @@ function reasonParts({ proposal }: RunState): Part[] {
   ];
 }
 
-/** What the run would change. A long diff is left out unless `withDiff`: whoever posts the message attaches it. */
+/** The plan of a run. A long diff is only included with `withDiff`, because Slack gets it as a file. */
 export function planMessage(state: RunView, withDiff = false): Message {
   const changes = state.preview?.changes ?? [];
   const diff = joinDiffs(state);
@@ -116,7 +116,7 @@ function restoredLines({ preview }: RunState): Text[] {
     .map(({ target, detail }) => [`${target} is ${detail}`]);
 }
 
-/** What the run would lose. The request shows it too, since an approver may never open the plan. */
+/** Lists the data that the run would lose. The request repeats it, because an approver may never open the plan. */
 function unreplicatedLines({ preview }: RunState): Text[] {
   const losses = (preview?.changes ?? []).filter(isUnreplicated);
   const more = losses.length - LOSSES_SHOWN;
@@ -126,12 +126,12 @@ function unreplicatedLines({ preview }: RunState): Text[] {
   ];
 }
 
-/** Who is asked to answer: a user group, or some people. */
+/** The people who are asked to approve a run: a user group, or a few individuals. */
 export interface Approvers {
   mention: Text;
-  /** The requester may answer, too. */
+  /** The requester may approve the run, too. */
   isSelfAllowed: boolean;
-  /** Nobody else could answer. */
+  /** Only the requester can approve the run. */
   isAlone: boolean;
   /** Approving takes a one-time code. */
   needsCode: boolean;
@@ -154,12 +154,12 @@ function rollingFacts(state: RunState): Fact[] {
   ];
 }
 
-/** The name that people must type to approve a run that can lose data; empty for other runs. */
+/** The name that people must type to approve a run that can lose data. It is empty for other runs. */
 export function nameToConfirm({ gate, plan }: Pick<RunState, 'gate' | 'plan'>): string {
   return gate.risk === 'destructive' ? plan.subject.replace(/.* /, '') : '';
 }
 
-/** What to type to approve a run as it is now. */
+/** The command that approves the run's current plan. */
 export function approveCommand(state: RunState, needsCode = false): string {
   const name = nameToConfirm(state);
   return [
@@ -177,7 +177,7 @@ function answerActions(state: RunView, { isAlone, isSelfAllowed, needsCode }: Ap
   const typed = `${yes}: keybuzz ${approveCommand(state, needsCode)}`;
   const answer = { value, label: yes, typed, style: 'primary' } as const;
   const question = `${state.words.start} now?`;
-  // Only a form can have fields, or say something else to the requester.
+  // A form is needed for input fields, and to show the requester a different text than other people see.
   const approve: Action =
     gate.risk === 'destructive' || needsCode || (isSelfAllowed && !isAlone)
       ? { id: 'confirm', ...answer }
@@ -194,7 +194,7 @@ function answerActions(state: RunView, { isAlone, isSelfAllowed, needsCode }: Ap
   ];
 }
 
-/** Asks for an approval: a new message, since an edit notifies nobody. */
+/** The request for an approval. It is a new message, because an edit notifies nobody. */
 export function approvalMessage(state: RunView, approvers: Approvers): Message {
   const { approval, person: requester, plan } = state;
   const { words } = state;
@@ -250,7 +250,7 @@ export function approvedBy({ approval, person: requester }: Pick<RunState, 'appr
     : say`Approved by ${names}`;
 }
 
-/** The request after it was answered: one line, without buttons unless it has expired. */
+/** The single line that replaces an answered request. Only an expired request has a button. */
 export function answeredMessage(state: RunState, at: string): Message {
   const { decision, rejectedBy, reason = '', expiresAt = '' } = state.approval ?? {};
   switch (decision) {
@@ -281,7 +281,10 @@ export function reminderMessage(state: RunView, { mention }: Approvers): Message
   };
 }
 
-/** What people confirm in the form behind Approve. `isUnreviewed`: it is the requester, and nobody else has approved. */
+/**
+ * The text of the form behind the Approve button. `isUnreviewed` is true if the requester is about to give the first
+ * approval.
+ */
 export function confirmMessage(state: RunView, isUnreviewed: boolean): Message {
   const { plan, approval, gate } = state;
   const question = `Nobody else has reviewed this. ${state.words.start} anyway?`;

@@ -1,9 +1,9 @@
 import { hasTouched } from '../../jobs/run/next-action.ts';
 import { listEarlyCleanUps, mainSteps } from '../../jobs/run/results.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
-import { isAlways, isChange } from '../../modules/contract/plan.ts';
+import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
 import { count, listNames } from '../../core/text.ts';
-import { say, type Text } from '../message/rich-text.ts';
+import { code, say, type Text } from '../message/rich-text.ts';
 
 /** The status of a step, or of its work on a host. */
 export const STATUS_WORDS = {
@@ -37,7 +37,9 @@ function summarizeProgress(statuses: readonly HostState['status'][]): HostProgre
   return statuses.includes('ok') ? 'unfinished' : 'not started';
 }
 
-/** "redis-01 and redis-02 are done. redis-03 was not started." Empty when the run has changed nothing. */
+/**
+ * Says how far each host is: "redis-01 is done. redis-03 was not started." It is empty if the run has changed nothing.
+ */
 export function whatIsDone(state: RunState): string {
   if (!hasTouched(state)) return '';
   const progress = [...hostProgress(state)];
@@ -63,7 +65,7 @@ export function stepDetail({ hosts }: StepState): string {
   return [`${done} of ${count(hosts.length, 'host')} done`, ...named].join(', ');
 }
 
-/** The same for a step that only one of its hosts does. */
+/** The progress text of a step that runs on only one of its hosts. */
 export function runningDetail({ hosts }: StepState): string {
   return hosts.find(({ status }) => status === 'running')?.progress?.text ?? '';
 }
@@ -78,7 +80,7 @@ export function workMs({ steps }: Pick<RunState, 'steps'>): number {
   return steps.reduce((sum, { startedAt, endedAt }) => sum + Math.max(0, lengthMs(startedAt, endedAt)), 0);
 }
 
-/** What became of the clean-up, a line for each step that ran out of turn. */
+/** A line for each clean-up step that ran early, because a step before it did not finish. */
 export function cleanupLines(state: RunState): Text[] {
   return listEarlyCleanUps(state).map((step) => {
     const bad = step.hosts.find(({ status }) => status === 'failed' || status === 'unknown');
@@ -93,4 +95,31 @@ export function cleanupLines(state: RunState): Text[] {
 export function tooFewApprovals({ approval }: Pick<RunState, 'approval'>): string {
   const given = approval?.given.length ?? 0;
   return given === 0 ? 'nobody approved' : `${given} of ${approval?.needed} approved`;
+}
+
+/** Explains which work a cancel would stop, and which work would continue. */
+export function describeCancel(state: RunState): string {
+  if (isRolling(state.plan))
+    return 'Running steps finish, and their hosts rejoin their clusters. No other host starts.';
+  if (state.plan.app !== undefined) return 'A rollout that has begun continues, and is rolled back only if it fails.';
+  const busy = [...hostProgress(state)].filter(([, progress]) => progress === 'running').map(([host]) => host);
+  const cleanup = state.plan.steps.filter(isAlways).map(({ title }) => title);
+  const idle = hasTouched(state) ? 'The changes so far stay.' : 'Nothing was started yet.';
+  return [
+    busy.length === 0
+      ? idle
+      : `${listNames(busy)} ${busy.length === 1 ? 'finishes its' : 'finish their'} current step.`,
+    'Nothing new starts.',
+    ...(cleanup.length === 0 || busy.length === 0 ? [] : [`Clean-up follows: ${cleanup.join(', ')}.`]),
+  ].join(' ');
+}
+
+/** Where a repair or restore has moved a node's old data. */
+export function describeKeptData({ steps }: RunState): Text[] {
+  const places = steps
+    .flatMap(({ hosts }) => hosts)
+    .flatMap(({ host, facts: { 'kept-data': path } }) =>
+      path === undefined ? [] : [say`The old data of ${host} is in ${code(path)}.`],
+    );
+  return places.length === 0 ? [] : [...places, ['Delete it when you no longer need it.']];
 }

@@ -13,14 +13,14 @@ import { workMs } from './progress.ts';
 import { scriptResults } from './results.ts';
 import type { Presenter, RunView } from './view.ts';
 
-/** "https://shop.example.org/ returns 200". */
+/** A line for each URL of an app, such as "https://shop.example.org/ returns 200". */
 export function describeUrls(urls: Release['urls']): Text[] {
   return Object.entries(urls).map(
     ([url, status]) => say`${code(url)} ${/^\d+$/.test(status) ? `returns ${status}` : 'is not responding'}`,
   );
 }
 
-/** Each log below its title. */
+/** Shows each log excerpt in a script's facts below its title. */
 export function excerptParts(facts: Readonly<Record<string, string>>, prefix = ''): Part[] {
   return readExcerpts(facts).flatMap(({ title, text }): Part[] =>
     text.trim() === ''
@@ -113,7 +113,7 @@ function releasedMessage(state: RunView, release: Release, { describeDone, offer
   };
 }
 
-/** How the title of a failed release goes on, and what runs now. */
+/** Describes a failed release. `verdict` continues the title, and `now` says which version is running. */
 function describeOutcome(
   state: RunState,
   release: Release,
@@ -142,7 +142,7 @@ function describeOutcome(
   }
 }
 
-/** What became of the other changes of a file that was applied. */
+/** Says whether the other changes in the app's manifest file are still in effect. */
 function describeFile(state: RunState): Text[] {
   const rollout = findStep(state, 'rollout');
   const targets = (state.preview?.changes ?? []).flatMap(({ kind, target }) => (kind === 'manifest' ? target : []));

@@ -10,14 +10,14 @@ import { isMeasurement, isRolling } from '../../modules/contract/plan.ts';
 import { mark, say, type Text } from '../message/rich-text.ts';
 import { groupBy } from './changes.ts';
 
-/** "1.1 s" of `1.08s`; a count as it is. */
+/** Formats a measurement. The duration `1.08s` becomes "1.1 s", and a count stays as it is. */
 export function formatValue({ check, answer, value }: CheckResult): string {
   if (answer === 'unknown') return 'Unknown';
   if (check === 'two-primaries' && answer === 'pass') return 'Never';
   return value.endsWith('s') ? formatDuration(Number.parseFloat(value) * 1000) : value;
 }
 
-/** "none lost" or "3 lost", by the check `lost-writes`. */
+/** Describes the result of the check `lost-writes`, such as "none lost" or "3 lost". */
 export function describeLosses(lost: CheckResult | undefined): string {
   if (lost === undefined || lost.answer === 'unknown') return 'losses unknown';
   // The value only counts the writes that were replicated.
@@ -31,14 +31,14 @@ export function describeLeftovers({ steps }: RunState): Text[] {
   return errors.map((error) => [`Could not remove the test data: ${error}`]);
 }
 
-/** Why these steps of a measurement have no result; undefined if none was due. */
+/** Explains why the steps of a measurement have no result. Undefined if no result was expected. */
 function explainMissing({ preview }: RunState, steps: readonly StepState[]): string | undefined {
   const problem = steps.find(isBad) ?? preview?.leftOut?.find(({ step }) => steps.some(({ id }) => id === step));
   const wasStopped = steps.at(-1)?.hosts.some(({ status }) => status === 'ok') === true;
   return problem?.reason ?? (wasStopped ? 'The test writes ended too early.' : undefined);
 }
 
-/** What the test writes around this step found, or why there were none; nothing if no node left in it. */
+/** Reports what the test writes around a step found, or why none ran. It is empty if the step stopped no node. */
 function describeOutage(state: RunState, { step, progress }: PlannedStep): string[] {
   if (step.kind !== 'script' || step.of === undefined) return [];
   const steps = stepsOfMeasurement(state, step.id).map((one) => one.progress);
@@ -59,7 +59,7 @@ function describeOutage(state: RunState, { step, progress }: PlannedStep): strin
   ];
 }
 
-/** What a restart or reboot cost the applications, however it ended; no lines if it stopped no node. */
+/** Reports how long a restart or reboot paused writes, however the run ended. It is empty if no node was stopped. */
 export function describeOutages(state: RunState): Text[] {
   if (!hasTouched(state)) return [];
   const lines = mainSteps(state).flatMap((planned) => describeOutage(state, planned));
@@ -113,7 +113,7 @@ function hasFinding(state: RunState, id: string): boolean {
   return listResults(state).some(({ check, answer }) => check === id && (answer === 'warn' || answer === 'fail'));
 }
 
-/** True if a restart or reboot lost test writes. Unlike a drill, it may not even lose those that no replica had yet. */
+/** True if a restart or reboot lost test writes. Unlike in a drill, writes that no replica had received count, too. */
 export function hasLostWrites(state: RunState): boolean {
   return hasFinding(state, 'lost-writes');
 }

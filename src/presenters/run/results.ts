@@ -12,7 +12,7 @@ function stepsByStage(state: RunSteps): RunSteps['steps'][] {
   return listStages(state.plan).map((stage) => steps.filter(({ id }) => stage.steps.includes(id)));
 }
 
-/** "16 of 17 checks passed", the same in every message about these results. */
+/** Counts the passed checks in the words that all messages use: "16 of 17 checks passed". */
 export function describePassed(results: readonly CheckResult[]): string {
   const passed = results.filter(({ answer, isTolerated }) => isPassing(answer) && isTolerated !== true);
   return `${passed.length} of ${count(results.length, 'check')} passed`;
@@ -25,14 +25,17 @@ export function worstOfRun(state: RunView): Answer {
   return gravestAnswer([...measured(state.steps), ...newestOfRun(state)].map(({ answer }) => answer));
 }
 
-/** After a reboot, the results of all the host's modules that KeyBuzz manages. */
+/** The results of the checks that ran again after a restart or reboot, for the modules that KeyBuzz manages. */
 function listRecovered(state: RunSteps): CheckResult[] {
   return plannedSteps(state).flatMap(({ step, progress: { checks, management } }) =>
     step.kind === 'checks' && step.asBefore !== undefined && management !== 'unmanaged' ? checks : [],
   );
 }
 
-/** The results that the run's own scripts have reported. A command that only these should judge passes it as `results`. */
+/**
+ * The check results that the run's own scripts have printed. A command passes this as `results` if the health of
+ * modules must not count.
+ */
 export function scriptResults({ steps }: RunSteps): CheckResult[] {
   return measured(steps);
 }

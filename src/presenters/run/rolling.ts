@@ -13,7 +13,7 @@ import { groupBy, listUpdates } from './changes.ts';
 import { readableOutput } from './output.ts';
 import { describeLongestPauses, findWriteProblem } from './restart-result.ts';
 
-/** What a turn takes on Hetzner's servers, by a rough guess. The hosts that are done correct it. */
+/** Rough durations on Hetzner's servers. The estimate is corrected by the hosts that are done. */
 const GUESSED_SECONDS = { turn: 15, package: 3, restart: 20, reboot: 75 };
 
 const having = (turns: readonly Turn[], ...statuses: TurnStatus[]) =>
@@ -38,7 +38,7 @@ function spentMs({ run, preparation }: Turn): number {
   return sum(steps.map(({ startedAt = '', endedAt = run.updatedAt }) => Date.parse(endedAt) - Date.parse(startedAt)));
 }
 
-/** "about 12 min" until all turns are over: each phase takes as long as its slowest cluster. */
+/** Estimates the remaining time, such as "about 12 min". Each phase takes as long as its slowest cluster. */
 export function estimateTime(state: RunState): string {
   const turns = listTurns(state);
   const done = having(turns, 'done').filter(({ host }) => state.turns?.[host]?.attempt === state.attempt);
@@ -54,7 +54,7 @@ export function estimateTime(state: RunState): string {
   return `about ${formatDuration(Math.max(1, Math.round(sum(phases) / 60_000)) * 60_000)}`;
 }
 
-/** "52 reboots · 3 failovers · about 40 min", for the plan. */
+/** Sums up the plan of a rolling run: "52 reboots · 3 failovers · about 40 min". */
 export function summarizeTurns(state: RunState): string {
   const changes = state.preview?.changes ?? [];
   const reboots = changes.filter(({ kind }) => kind === 'host').length;
@@ -73,7 +73,7 @@ function listProblems(turns: readonly Turn[]): Remark[] {
   }));
 }
 
-/** What the run leaves undone, and why: hosts, then packages and the like. Nothing unless it is a rolling run. */
+/** Lists the hosts and packages that a rolling run leaves out, with the reasons. It is empty for other runs. */
 export function leftOutParts(state: RunState): Part[] {
   const turns = listTurns(state);
   const found = turns.flatMap(({ host, run }) =>
@@ -109,7 +109,10 @@ function listByStatus(turns: readonly Turn[], ...statuses: TurnStatus[]): Text[]
     .map((status) => [`${TURN_WORDS[status]}: ${nameHosts(having(turns, status))}`]);
 }
 
-/** "12 of 52 hosts done · about 9 min left", and where each host stands. */
+/**
+ * The progress of a rolling run: a summary such as "12 of 52 hosts done · about 9 min left", and the status of each
+ * host.
+ */
 export function describeProgress(state: RunState): { summary: string; lines: Text[] } {
   const turns = listTurns(state);
   const total = turns.length - having(turns, 'left-out', 'up-to-date').length;
@@ -142,7 +145,7 @@ export interface RollingWords {
   retry?: string;
 }
 
-/** What was installed, restarted and rebooted, what that cost, and what is left, however the run ended. */
+/** Lists what a rolling run has installed, restarted and rebooted, how long writes paused, and which hosts are left. */
 export function describeWork(state: RunState, { retry }: RollingWords): Pick<Message, 'lines' | 'parts' | 'actions'> {
   const turns = listTurns(state);
   const made = listMade(state);
@@ -175,7 +178,7 @@ export function describeWork(state: RunState, { retry }: RollingWords): Pick<Mes
   };
 }
 
-/** The result of a run that came to its end, or of a plan without changes. */
+/** The result of a rolling run that has reached its end, or whose plan has no changes. */
 export function rollingResult(state: RunState, words: RollingWords): Message {
   const turns = listTurns(state);
   const missed = listMissed(state);

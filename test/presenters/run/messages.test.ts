@@ -9,7 +9,8 @@ import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
 import { findModule, MODULES } from '../../../src/modules/index.ts';
 import { approvalMessage, planMessage, type Approvers } from '../../../src/presenters/run/plan.ts';
-import { describeCancel, pausedMessage, resultMessage, runMessage } from '../../../src/presenters/run/messages.ts';
+import { pausedMessage, resultMessage, runMessage } from '../../../src/presenters/run/messages.ts';
+import { describeCancel } from '../../../src/presenters/run/progress.ts';
 import {
   ASKED,
   buildEvents,
