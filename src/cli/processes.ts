@@ -18,6 +18,7 @@ import { RedisAccessError } from '../core/errors.ts';
 import { createRedact } from '../core/secret.ts';
 import { getSshPort } from '../inventory/index.ts';
 import { nameConnection } from '../jobs/bot-access.ts';
+import { STEP_KINDS } from '../modules/step-kinds.ts';
 import type { MonitoredEngine } from '../monitoring/index.ts';
 import { openCommandClient, type CommandClient } from '../jobs/store/command-channel.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
@@ -145,6 +146,7 @@ export async function runWorker(): Promise<number> {
       importDirectory,
       installationFile: join(credentialsDirectory, `${prefix}.installation-id`),
       modules: MODULES,
+      stepKinds: STEP_KINDS,
       assemble: assembleScript,
       secrets: secretsIn(config),
       ssh: {

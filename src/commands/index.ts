@@ -1,4 +1,5 @@
 import { BusyError, CommandError, RedisReplyError, RefusedError } from '../core/errors.ts';
+import { APPS_MODULE } from '../modules/contract/apps.ts';
 import type { Reply } from '../presenters/reply.ts';
 import { withoutOutput } from '../presenters/run/output.ts';
 import { readCall, type Call } from './grammar/call.ts';
@@ -99,7 +100,7 @@ export function createExecute(deps: ExecuteDeps): Execute {
     const context = { ...deps, policy, actor, caller, grammar };
     if (isStranger(actor)) return answerStranger(context, command);
     if (typeof command === 'string') return resolveAndRun(context, command, runCommand);
-    const names = { ...grammar.names, apps: await deps.engine.knownApps() };
+    const names = { ...grammar.names, apps: await deps.engine.knownNames(APPS_MODULE) };
     return runCommand(context, readCall(command, { ...grammar, names }));
   };
 }

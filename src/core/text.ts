@@ -93,3 +93,17 @@ export function withoutFullStop(sentence: string): string {
 export function capitalise(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
+
+/** The most reasons that one sentence lists. */
+export const REASONS_MAX = 3;
+
+/**
+ * Joins reasons into one sentence that has each reason once: "redis-02 is unreachable (timeout); redis-03 is unreachable
+ * (timeout)." Returns an empty text if there is no reason.
+ */
+export function joinReasons(problems: readonly { reason: string }[]): string {
+  const reasons = new Set(problems.map(({ reason }) => withoutFullStop(reason)).filter((reason) => reason !== ''));
+  if (reasons.size === 0) return '';
+  const more = reasons.size > REASONS_MAX ? [`${reasons.size - REASONS_MAX} more`] : [];
+  return `${[...[...reasons].slice(0, REASONS_MAX), ...more].join('; ')}.`;
+}

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { RedisEndpoint } from '../config/index.ts';
 import { CommandError, DefectError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
+import type { Management } from '../modules/contract/module.ts';
 import { type FreezeSwitch, openFreeze } from './approvals/change-freeze.ts';
 import {
   type Decision,
@@ -13,6 +14,7 @@ import {
   reviewEvent,
 } from './approvals/decisions.ts';
 import { type Totp, openTotp } from './approvals/totp.ts';
+import { readKnownNames } from './store/known-names.ts';
 import { readManagement } from './store/managed-modules.ts';
 import { recordPolicy, type PolicyVersion } from './audit/policy-history.ts';
 import { type AuditRecord, recordEntry } from './audit/record.ts';
@@ -20,7 +22,7 @@ import { type Audit, openAudit } from './audit/search.ts';
 import { withLease } from './locks/lease.ts';
 import { type MaintenanceLocks, openMaintenanceLocks } from './locks/maintenance.ts';
 import { consumeReports, runReports } from './outbox/outbox.ts';
-import type { StartRequest, Management, RunEvent, EventBody } from './run/events.ts';
+import type { StartRequest, RunEvent, EventBody } from './run/events.ts';
 import { RUN_FORMAT } from './run/format.ts';
 import { applyEvent, reduce } from './run/reduce.ts';
 import { checkRunId, deriveRunId } from './run/run-id.ts';
@@ -30,7 +32,6 @@ import { tryAppend } from './store/append.ts';
 import { sendHello, type Hello } from './hello.ts';
 import { openIdempotencyKeys, staleInteraction } from './store/idempotency-keys.ts';
 import { createKeys } from './store/keys.ts';
-import { readKnownApps } from './store/known-apps.ts';
 import { type MessageRefs, openMessageRefs } from './outbox/message-refs.ts';
 import { readOutput, withLogs } from './store/output.ts';
 import { consume, openQueues, type Queues } from './store/queues.ts';
@@ -62,8 +63,8 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   /** Names of the adopted modules. */
   adopted(): Promise<string[]>;
   management(module: string): Promise<Management>;
-  /** The full names of the apps when the cluster was last checked; none if it never was. */
-  knownApps(): Promise<string[]>;
+  /** Returns the names that a module's checks have last found, such as `shop/api`. Returns none before the first check. */
+  knownNames(module: string): Promise<string[]>;
   audit: Audit;
   /** Adds an entry to the audit log, once per interaction. */
   record(entry: AuditRecord, interaction: string): Promise<void>;
@@ -177,11 +178,11 @@ async function appendRequest(store: LogStore, request: StartRequest) {
   }
 }
 
-function platformMethods(store: LogStore): Pick<Engine, 'adopted' | 'management' | 'knownApps'> {
+function platformMethods(store: LogStore): Pick<Engine, 'adopted' | 'management' | 'knownNames'> {
   return {
     adopted: () => readAdopted(store),
     management: (module) => readManagement(store, module),
-    knownApps: () => readKnownApps(store),
+    knownNames: (module) => readKnownNames(store, module),
   };
 }
 

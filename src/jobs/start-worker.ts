@@ -22,7 +22,7 @@ import type { Closer } from './store/types.ts';
 import { startAdvancing } from './worker/worker.ts';
 
 /** Settings of a worker process. Only workers have the SSH key and the modules' credentials. */
-export interface WorkerSettings extends Pick<WorkerContext, 'trace' | 'findLostRights'> {
+export interface WorkerSettings extends Pick<WorkerContext, 'stepKinds' | 'trace' | 'findLostRights'> {
   endpoint: RedisEndpoint;
   prefix: string;
   inventory: Inventory;
@@ -129,6 +129,7 @@ export async function startWorker(
     pool,
     inventory: settings.inventory,
     modules: settings.modules,
+    stepKinds: settings.stepKinds,
     assemble: settings.assemble,
     credentials,
     hetzner: openProject(settings.hcloud, base.store),

@@ -1,9 +1,8 @@
 import { formatDuration } from '../core/text.ts';
 import type { RunState, StepState } from '../jobs/index.ts';
 import { nameHost } from '../jobs/run/preview.ts';
-import { isRollback } from '../jobs/run/release.ts';
 import { listTurns } from '../jobs/run/turns.ts';
-import { isChange, isRolling } from '../modules/contract/plan.ts';
+import { isChange, isRolling, isRollback } from '../modules/contract/plan.ts';
 import { answerMessage } from '../presenters/answer-message.ts';
 import type { Action } from '../presenters/message/actions.ts';
 import type { Message } from '../presenters/message/message.ts';

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { createRedact, Secret } from '../../src/core/secret.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
-import { writeApprovedKey, previewEnroll } from '../../src/jobs/steps/enroll.ts';
+import { type EnrollStep, enroll } from '../../src/jobs/kinds/enroll.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
-import type { EnrollStep } from '../../src/modules/contract/plan.ts';
 import { createSshPool, runRead } from '../../src/ssh/index.ts';
+import { applyOne, previewOne } from '../jobs/kinds/one-step.ts';
 import { stub } from '../helpers/stub.ts';
 import { assemble } from '../ssh/assemble.ts';
 import { startTestServer, type TestServer } from '../ssh/test-server.ts';
@@ -18,7 +18,8 @@ const step: EnrollStep = {
   id: 'enroll',
   title: 'x',
   risk: 'disruptive',
-  hosts: ['test-01'],
+  places: ['test-01'],
+  targets: ['test-01'],
   onlyNew: false,
 };
 
@@ -51,7 +52,7 @@ describe('a host whose key has changed', () => {
     const file = join(directory, 'known_hosts');
     const server = await startTestServer(({ channel }) => channel.end());
     writeFileSync(file, `@revoked * ${server.hostKey.type} ${server.hostKey.keyBase64}\n`);
-    const { changes, problems } = await previewEnroll(contextFor(server, file), {} as RunState, step, 'test-01');
+    const { changes, problems } = await previewOne(contextFor(server, file), step, 'test-01');
     await server.close();
     rmSync(directory, { recursive: true });
     expect(changes).toEqual([]);
@@ -63,16 +64,18 @@ describe('a host whose key has changed', () => {
     const file = join(directory, 'known_hosts');
     writeFileSync(file, '');
     const approved = await startTestServer(({ channel }) => channel.end());
-    const { changes } = await previewEnroll(contextFor(approved, file), {} as RunState, step, 'test-01');
+    const { changes } = await previewOne(contextFor(approved, file), step, 'test-01');
     expect(changes).toEqual([expect.objectContaining({ kind: 'new-host-key' })]);
     const impostor = await startTestServer(({ channel }) => channel.end());
     const state = stub<RunState>({ approval: { changes } });
-    await expect(writeApprovedKey(contextFor(impostor, file), state, step, 'test-01')).rejects.toMatchObject({
+    await expect(
+      applyOne(enroll, { context: contextFor(impostor, file), state }, step, 'test-01'),
+    ).rejects.toMatchObject({
       code: 'KEYBUZZ_HOST_KEY_CHANGED',
       fix: expect.stringContaining('someone may be intercepting the connection'),
     });
     expect(readFileSync(file, 'utf8')).toBe('');
-    expect(await writeApprovedKey(contextFor(approved, file), state, step, 'test-01')).toEqual(changes);
+    expect(await applyOne(enroll, { context: contextFor(approved, file), state }, step, 'test-01')).toEqual(changes);
     await Promise.all([approved.close(), impostor.close()]);
     rmSync(directory, { recursive: true });
   });

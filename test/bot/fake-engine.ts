@@ -205,7 +205,7 @@ export function createFakeEngine(): FakeEngine {
     output: () => Promise.resolve(''),
     adopted: () => Promise.resolve([]),
     management: () => Promise.resolve('adopted'),
-    knownApps: () => Promise.resolve([]),
+    knownNames: () => Promise.resolve([]),
     sendHello: () => Promise.resolve(false),
     exclusively: (_, work) => work(),
     hasWorker: () => Promise.resolve(true),

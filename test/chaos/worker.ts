@@ -2,6 +2,7 @@ import { serveCommands } from '../../src/cli/serve-commands.ts';
 import { loadWorkerConfig } from '../../src/config/index.ts';
 import { createRedact } from '../../src/core/secret.ts';
 import { getSshPort } from '../../src/inventory/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import { openLog, runProcess, secretsIn } from '../../src/process/lifecycle.ts';
 import { assembleChaos, chaos } from './hosts/module.ts';
@@ -37,6 +38,7 @@ const code = await runProcess({
       sweepMs,
       monitor,
       modules: [chaos],
+      stepKinds: STEP_KINDS,
       assemble: assembleChaos,
       ssh: {
         keyFile: ssh.key.kind === 'file' ? ssh.key.file : undefined,

@@ -47,6 +47,7 @@ function module(name: string, number: number, stack: string, verbs: readonly str
     credentials: [],
     hosts,
     probes: () => [],
+    guard: () => Promise.resolve(),
     assess: () => [],
     checks: [
       {
@@ -217,7 +218,7 @@ export function fakeEngine(): FakeEngine {
     runs: ({ limit }) => Promise.resolve([...logs.keys()].map(getState).reverse().slice(0, limit)),
     adopted: () => Promise.resolve([]),
     management: () => Promise.resolve('adopted'),
-    knownApps: () => Promise.resolve([]),
+    knownNames: () => Promise.resolve([]),
     sendHello: () => Promise.resolve(false),
     hasWorker: () => Promise.resolve(true),
     output: (runId, step, host) => Promise.resolve(`${runId} ${step} ${host}`),

@@ -10,6 +10,7 @@ import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { highestRisk } from '../../src/modules/contract/plan.ts';
 import { assembleScript } from '../../src/modules/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { freshPrefix, startRedis } from '../helpers/redis.ts';
 import { ANDRE, OLGA } from '../helpers/runs.ts';
 import { withRealHashes } from '../modules/operations.ts';
@@ -108,6 +109,7 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
     ...common,
     inventory,
     modules,
+    stepKinds: STEP_KINDS,
     assemble: assembleScript,
     knownHostsFile,
     credentialsDirectory,

@@ -82,9 +82,9 @@ const ASK_AGAIN_MS = 500;
 /** With a fault, all checks may have to wait for one host. */
 const TEST_MS = 1_200_000;
 
-type Answers = Readonly<Record<string, Answer>>;
+type CheckReport = Readonly<Record<string, Answer>>;
 
-async function readAnswers({ ask }: Injectable): Promise<Answers> {
+async function readAnswers({ ask }: Injectable): Promise<CheckReport> {
   return Object.fromEntries((await ask()).map(({ check, answer }) => [check, answer]));
 }
 
@@ -102,7 +102,7 @@ async function apply({ fleet }: Injectable, host: string, what: Act): Promise<vo
   if (exitCode !== 0) throw new Error(`${what} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
 }
 
-const isEqual = (one: Answers, other: Answers): boolean =>
+const isEqual = (one: CheckReport, other: CheckReport): boolean =>
   Object.keys({ ...one, ...other }).every((check) => one[check] === other[check]);
 
 /** Throws if there is no such fault. */
@@ -119,11 +119,11 @@ type Polling = Required<Pick<DescribedFaults, 'timeoutMs' | 'askAgainMs'>>;
  */
 async function askUntil(
   at: Injectable,
-  wanted: Answers,
+  wanted: CheckReport,
   inARow: number,
   { timeoutMs, askAgainMs }: Polling,
-): Promise<Answers> {
-  let [last, times]: [Answers, number] = [{}, 0];
+): Promise<CheckReport> {
+  let [last, times]: [CheckReport, number] = [{}, 0];
   const isThere = async () => {
     last = await readAnswers(at);
     times = isEqual(last, wanted) ? times + 1 : 0;
@@ -144,7 +144,7 @@ export function describeFaults({ module, variant, unusual, faults }: FaultTable,
   };
   const section = [module, variant].filter((word) => word !== undefined).join(' with ');
   const chosen = isLong || inCi === undefined ? faults : inCi.map((title) => faultCalled(title, faults));
-  let healthy: Answers | undefined;
+  let healthy: CheckReport | undefined;
 
   it.each(chosen)(
     `$title: changes exactly its checks of ${section}`,

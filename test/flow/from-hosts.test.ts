@@ -8,7 +8,7 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
 import type { RunState } from '../../src/jobs/index.ts';
-import { redactResult } from '../../src/jobs/steps/check-texts.ts';
+import { redactResult } from '../../src/modules/contract/redaction.ts';
 import { askChecks } from '../../src/jobs/steps/checks.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { setAdopted } from '../../src/jobs/store/adopted.ts';

@@ -12,6 +12,7 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import type { Closer, RunState } from '../../src/jobs/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import type { StartedWorker } from '../../src/jobs/start-worker.ts';
 import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
@@ -85,6 +86,7 @@ beforeEach(async () => {
       prefix,
       inventory,
       modules: MODULES,
+      stepKinds: STEP_KINDS,
       assemble: assembleScript,
       ...parts,
       ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },

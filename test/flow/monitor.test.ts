@@ -5,6 +5,7 @@ import { createSite } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { HOSTS_SUBJECT } from '../../src/monitoring/alerts/state.ts';
 import { openAlertStore } from '../../src/monitoring/alerts/store.ts';
 import { openBase } from '../../src/jobs/engine.ts';
@@ -84,6 +85,7 @@ async function openWorker(
     prefix,
     inventory,
     modules: MODULES,
+    stepKinds: STEP_KINDS,
     assemble: assembleScript,
     ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
     knownHostsFile: site.knownHostsFile,

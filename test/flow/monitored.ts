@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { openAlertStore } from '../../src/monitoring/alerts/store.ts';
 import type { Base } from '../../src/jobs/engine.ts';
 import { openLocks } from '../../src/jobs/locks/locks.ts';
@@ -19,6 +20,7 @@ export function openMonitorContext(bench: WorkerBench, { store }: Base, modules:
     store,
     inventory,
     modules,
+    stepKinds: STEP_KINDS,
     assemble: assembleScript,
     sshPort: fleet.port,
     worker: 'monitor',

@@ -8,6 +8,7 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { markDeployed } from '../../src/jobs/store/managed-modules.ts';
 import type { Closer } from '../../src/jobs/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import { startMonitoringWorker } from '../../src/monitoring/worker.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
@@ -63,6 +64,7 @@ async function openWorker(only: string[] = [], machine = 'first'): Promise<void>
     ...buildOptions(),
     inventory: { ...whole, hosts: whole.hosts.filter(isUsed) },
     modules: MODULES,
+    stepKinds: STEP_KINDS,
     assemble: assembleScript,
     ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
     installationFile: join(site.credentialsDirectory, `${prefix}-${machine}`),

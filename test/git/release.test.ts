@@ -1,9 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { openRepository, type Repository } from '../../src/git/repository.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
-import { commitImage, formatGitInput } from '../../src/jobs/steps/release.ts';
+import { commitImage, formatGitInput, type GitStep } from '../../src/modules/apps/commit-step.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
-import type { GitStep } from '../../src/modules/contract/plan.ts';
 import { stub } from '../helpers/stub.ts';
 import { manifest } from './contents.ts';
 import { openOrigin, type Origin } from './origin.ts';
@@ -31,8 +30,15 @@ const STATE = stub<RunState>({
   },
 });
 
-const COMMIT: GitStep = { kind: 'git', id: 'commit', title: 'Commit', risk: 'disruptive' };
-const REVERT: GitStep = { ...COMMIT, id: 'revert', isRollback: true };
+const COMMIT: GitStep = {
+  kind: 'git',
+  id: 'commit',
+  title: 'Commit',
+  risk: 'disruptive',
+  places: ['git'],
+  targets: [],
+};
+const REVERT: GitStep = { ...COMMIT, id: 'revert', undoes: 'commit' };
 
 describe('the commits of a release', () => {
   let origin: Origin;

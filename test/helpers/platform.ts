@@ -16,6 +16,7 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import type { Closer, RunState } from '../../src/jobs/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import { startMonitoringWorker, type MonitoringWorkerSettings } from '../../src/monitoring/worker.ts';
 import { openCommandClient, serveRequests } from '../../src/jobs/store/command-channel.ts';
@@ -123,6 +124,7 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
         prefix,
         inventory,
         modules,
+        stepKinds: STEP_KINDS,
         assemble: assembleScript,
         ...PARTS,
         ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },

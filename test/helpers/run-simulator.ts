@@ -91,7 +91,7 @@ export class RunSimulator {
 
   answerChecks(answer: 'pass' | 'fail'): void {
     const next = this.next();
-    if (next.do !== 'ask-checks') throw new Error(`expected ask-checks, not ${next.do}`);
+    if (next.do !== 'run-checks') throw new Error(`expected run-checks, not ${next.do}`);
     const results = [{ check: 'one-primary', answer, value: '', text: '' }];
     this.append({ type: 'checks.answered', step: next.step, results, hosts: [] });
     this.append({

@@ -8,6 +8,7 @@ import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory, type Inventory } from '../../src/inventory/index.ts';
 import type { Closer, RunState } from '../../src/jobs/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { openMonitoredEngine, type MonitoredEngine } from '../../src/monitoring/index.ts';
 import { startMonitoringWorker, type MonitoringWorkerSettings } from '../../src/monitoring/worker.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
@@ -95,6 +96,7 @@ export async function openWorkerBench(
         ...common,
         inventory,
         modules,
+        stepKinds: STEP_KINDS,
         assemble: assembleScript,
         ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
         knownHostsFile: site.knownHostsFile,

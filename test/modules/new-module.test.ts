@@ -65,7 +65,7 @@ describe('a module that is added to the list', () => {
   it('has its checks and its line in the platform checklist', () => {
     const { plan } = planChecklist({ modules, inventory });
     const run = new RunSimulator(requested(plan));
-    for (let next = run.settle(); next.do === 'ask-checks'; next = run.settle()) {
+    for (let next = run.settle(); next.do === 'run-checks'; next = run.settle()) {
       const { step } = next;
       const results = step === 'qdrant-checks' ? qdrant.assess(inventory, [PORTS_CLOSED]) : [];
       run.append({ type: 'checks.answered', step, results, hosts: [] });

@@ -5,9 +5,10 @@ import fc from 'fast-check';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { CheckResult, type HostAnswer } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
-import { Step, type ScriptStep } from '../../src/modules/contract/plan.ts';
+import type { ScriptStep, Step } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule, MODULES } from '../../src/modules/index.ts';
+import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { keepOwnResults } from './answers.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -50,7 +51,7 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
       const plan = () => operation(inventory, chooseTarget(module, command));
       const steps = plan();
       expect(steps).not.toEqual([]);
-      expect(steps.map((step) => Step.parse(step))).toEqual(steps);
+      expect(steps.map((step) => STEP_KINDS[step.kind].schema.parse(step))).toEqual(steps);
       expect(new Set(steps.map((step) => step.id)).size).toBe(steps.length);
       expect(plan()).toEqual(steps);
     }

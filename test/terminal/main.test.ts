@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { BusyError, CommandError, ConfigError, ExternalError, RefusedError } from '../../src/core/errors.ts';
 import type { RunState } from '../../src/jobs/index.ts';
+import type { Step } from '../../src/modules/contract/plan.ts';
 import { checksStep } from '../../src/modules/shared/steps.ts';
 import type { Reply } from '../../src/presenters/reply.ts';
 import { runTerminal } from '../../src/terminal/main.ts';
@@ -149,7 +150,17 @@ describe('runTerminal', () => {
     const diffs = [{ host: 'redis-01', step: 'install', target: '/etc/redis/redis.conf', text }];
     const plan = {
       ...runState().plan,
-      steps: [{ kind: 'force-unlock', id: 'install', title: '', risk: 'safe', lock: '' } as const],
+      steps: [
+        {
+          kind: 'force-unlock',
+          id: 'install',
+          title: '',
+          risk: 'safe',
+          lock: '',
+          places: [],
+          targets: [],
+        } satisfies Step,
+      ],
     };
     const states = [runState({ ...ENDED_OK, ...planned, plan, preview: { ...preview, diffs } })];
     const { out } = await type(['plan', 'redis'], { reply, states });

@@ -2,7 +2,7 @@ import { CommandError, RefusedError, type KeybuzzError } from '../../core/errors
 import { hashJson } from '../../core/hash.ts';
 import { KNOWN_HOSTS_LOCK } from '../../jobs/locks/names.ts';
 import { listVerbs, type Module } from '../../modules/contract/module.ts';
-import { isChange, type Plan, type Scope, type Step } from '../../modules/contract/plan.ts';
+import { isChange, type Plan, type Scope, type Step, BOT_ITSELF } from '../../modules/contract/plan.ts';
 import { whatWorksOn } from '../../modules/contract/adopted.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
@@ -139,7 +139,18 @@ export function planEnroll(host: string, { inventory }: Pick<PlanSources, 'inven
   const onlyNew = host === ALL;
   const hosts = onlyNew ? inventory.hosts.map(({ name }) => name) : [host];
   const title = onlyNew ? 'Trust the SSH keys of new hosts' : `Trust the SSH key of ${host}`;
-  const steps: Step[] = [{ kind: 'enroll', id: 'enroll', title, risk: 'disruptive', hosts, onlyNew }];
+  const steps: Step[] = [
+    {
+      kind: 'enroll',
+      id: 'enroll',
+      title,
+      risk: 'disruptive',
+      places: hosts,
+      targets: hosts,
+      onlyChanged: true,
+      onlyNew,
+    },
+  ];
   const subject = onlyNew ? 'all new hosts' : host;
   const plan: Plan = { title: `enroll ${host}`, verb: 'enroll', subject, module: '', steps, locks: [KNOWN_HOSTS_LOCK] };
   return { plan };
@@ -160,7 +171,16 @@ export function planForceUnlock(verb: string, lock: string, sources: PlanSources
   const title = `Unlock ${lock} by force`;
   const risk = 'disruptive';
   const steps: Step[] = [
-    { kind: 'force-unlock', id: 'force-unlock', title, risk, lock, ...(holder && { run: holder.runId }) },
+    {
+      kind: 'force-unlock',
+      id: 'force-unlock',
+      title,
+      risk,
+      places: [BOT_ITSELF],
+      targets: [],
+      lock,
+      ...(holder && { run: holder.runId }),
+    },
   ];
   const scopes = (holder?.scopes ?? []).map((scope): Scope => ({ ...scope, verb, risk }));
   return {

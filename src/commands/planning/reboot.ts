@@ -2,8 +2,8 @@ import { CommandError } from '../../core/errors.ts';
 import { findOrchestrator, hostNamed, select, type Host } from '../../inventory/index.ts';
 import { listGating } from '../../modules/contract/checks.ts';
 import type { Module, Restarted } from '../../modules/contract/module.ts';
-import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
-import { BOOT_SCRIPT, checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
+import type { Plan, Step } from '../../modules/contract/plan.ts';
+import { BOOT_SCRIPT, checksStep, expandTask, type ScriptTask, hetznerStep } from '../../modules/shared/steps.ts';
 import { locksOn, modulesOn } from './locks.ts';
 import type { PlanSources } from './stages.ts';
 
@@ -91,15 +91,14 @@ export function rebootSteps(host: Host): Step[] {
 /** Resets the server at Hetzner, whatever runs on it. */
 function resetSteps({ name, privateIp }: Host, modules: readonly Module[], sources: PlanSources): Step[] {
   const partOf = describeMembership(name, modules, locksOn(modules));
-  const reset: HetznerStep = {
-    kind: 'hetzner',
+  const reset = hetznerStep({
     id: 'power',
     title: `Hard-reset ${name}`,
     effect: `Cuts the power of ${name}: data that is not on its disk yet is lost`,
     risk: 'destructive',
     work: [{ do: 'power', host: name, address: privateIp, partOf, bootScript: BOOT_SCRIPT }],
     timeoutSeconds: POWER_TIMEOUT_SECONDS,
-  };
+  });
   return [reset, ...modules.flatMap((module) => module.catchUp?.(sources.inventory, { host: name }) ?? [])];
 }
 

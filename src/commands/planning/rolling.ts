@@ -43,7 +43,7 @@ function rebootIfNeeded(host: Host): Step[] {
 function finalCheck({ name, checks }: Module, host: Host): Step {
   const must = checks.some(({ id }) => id === ONE_PRIMARY) ? listGating(checks, 'restart') : [];
   const step = checksStep(`peers-${name}`, `Check that ${name} can still spare it`, must, REPLICATION_SECONDS);
-  return { ...step, of: name, without: host.name, onlyFor: name };
+  return { ...step, kind: 'can-spare', of: name, without: host.name, onlyFor: name };
 }
 
 /** All steps that a host may need in its turn. `inputs` tell update-host.sh what to look for. */

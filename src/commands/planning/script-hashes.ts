@@ -1,15 +1,15 @@
-import type { CloudWork } from '../../modules/contract/cloud.ts';
-import type { Plan, Step } from '../../modules/contract/plan.ts';
+import type { Plan } from '../../modules/contract/plan.ts';
 
-/** The plan with the hash of every script in it, so that an approval covers exactly what will run. */
+/**
+ * Returns the plan with the hash of every script in it, so that an approval covers exactly what will run. A step of any kind
+ * names a script by an object with the fields `script` and `scriptHash`.
+ */
 export function withScriptHashes(plan: Plan, hashScript: (script: string) => string): Plan {
-  const hashed = <Part extends { script: string }>(part: Part) => ({ ...part, scriptHash: hashScript(part.script) });
-  const hashWork = (work: CloudWork) =>
-    'bootScript' in work ? { ...work, bootScript: hashed(work.bootScript) } : work;
-  const hashStep = (step: Step): Step => {
-    if (step.kind === 'hetzner') return { ...step, work: step.work.map(hashWork) };
-    if (step.kind !== 'script') return step;
-    return { ...hashed(step), ...(step.confirm && { confirm: hashed(step.confirm) }) };
-  };
-  return { ...plan, steps: plan.steps.map(hashStep) };
+  function withHashes<T>(part: T): T {
+    if (Array.isArray(part)) return part.map(withHashes) as T;
+    if (typeof part !== 'object' || part === null) return part;
+    const copy = Object.fromEntries(Object.entries(part).map(([key, value]) => [key, withHashes(value)]));
+    return ('scriptHash' in copy ? { ...copy, scriptHash: hashScript(copy.script) } : copy) as T;
+  }
+  return { ...plan, steps: withHashes(plan.steps) };
 }

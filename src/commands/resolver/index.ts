@@ -1,4 +1,5 @@
 import { CommandError, ExternalError, KeybuzzError, type Choice } from '../../core/errors.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { shown } from '../grammar/parameters.ts';
 import { parse, parseWithApps, wordsOf, type Parsed } from '../grammar/parse.ts';
@@ -130,7 +131,7 @@ export async function resolveAndRun(context: CommandContext, text: string, run: 
   const words = wordsOf(text);
   const isLiteral = mustBeLiteral(words, context);
   try {
-    const command = await parseWithApps(text, grammar, () => engine.knownApps());
+    const command = await parseWithApps(text, grammar, () => engine.knownNames(APPS_MODULE));
     if (isLiteral || !(await isDoubtful(command, grammar.names, () => loadNames(context))))
       return await run(context, command);
   } catch (error) {

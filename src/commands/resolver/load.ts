@@ -25,7 +25,7 @@ function mayKnowServices({ policy, actor, modules }: CommandContext, host: strin
 /** What exists and the person may know of, without runs, alerts and locks. Contacts no host. */
 export async function loadNames(context: CommandContext): Promise<Known> {
   const { engine, policy, actor, grammar, modules, inventory } = context;
-  const [apps, latest] = await Promise.all([engine.knownApps(), engine.alerts.latestResults()]);
+  const [apps, latest] = await Promise.all([engine.knownNames(APPS_MODULE), engine.alerts.latestResults()]);
   const visible = statusRequests(policy, actor, context).map(({ module }) => module);
   const servicesByHost = latest
     .flatMap(({ results }) => results)

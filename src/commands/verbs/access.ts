@@ -1,4 +1,5 @@
 import { BusyError, RefusedError } from '../../core/errors.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import type { AccessDecision } from '../../presenters/reply.ts';
 import { verb, type CommandContext } from '../define/verb.ts';
 import { format } from '../grammar/format.ts';
@@ -11,7 +12,7 @@ import { AUDIT_REQUEST } from './audit.ts';
 import { listUsable, toUsageLine } from './help.ts';
 
 const parse = ({ grammar, engine }: CommandContext, text: string) =>
-  parseWithApps(text, grammar, () => engine.knownApps());
+  parseWithApps(text, grammar, () => engine.knownNames(APPS_MODULE));
 
 /** Whether the context's actor could run a command now. Throws CommandError for an invalid command. */
 export async function explain(context: CommandContext, text: string): Promise<AccessDecision> {

@@ -24,7 +24,7 @@ export async function planReadOfApp(
   name: 'status' | 'logs',
   app: string,
 ): Promise<PlannedRun> {
-  const planned = planAppRead(name, locateApp(app, await context.engine.knownApps(), false), context);
+  const planned = planAppRead(name, locateApp(app, await context.engine.knownNames(APPS_MODULE), false), context);
   return { ...planned, what: `${name === 'status' ? 'check' : 'read the logs of'} ${app}` };
 }
 
@@ -36,7 +36,11 @@ export async function planAppChange(
 ): Promise<PlannedRun> {
   const { engine, policy } = context;
   const isNamespaceNeeded = policy.approvals.overrides.some(({ namespaces }) => namespaces !== undefined);
-  const planned = planRelease(request, locateApp(app, await engine.knownApps(), isNamespaceNeeded), context);
+  const planned = planRelease(
+    request,
+    locateApp(app, await engine.knownNames(APPS_MODULE), isNamespaceNeeded),
+    context,
+  );
   if ((await engine.management(APPS_MODULE)) !== 'unmanaged') return planned;
   authorise(context, listRequests(planned), planned.plan.title);
   throw new RefusedError(`Can't change ${app}: the apps are not adopted yet.`, {

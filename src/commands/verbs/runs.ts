@@ -2,6 +2,7 @@ import { CommandError } from '../../core/errors.ts';
 import { findHost, hostNamed } from '../../inventory/index.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import type { MonitoredEngine } from '../../monitoring/index.ts';
 import { appLogsMessage, failedReadMessage } from '../../presenters/app-messages.ts';
 import type { Reply } from '../../presenters/reply.ts';
@@ -172,7 +173,7 @@ const RUN_SHAPE = /^[a-z]{4,6}-[a-z]{4,6}$/;
  * Throws CommandError if another word follows a known app.
  */
 async function meansApp(engine: MonitoredEngine, word: string, next: string): Promise<boolean> {
-  const apps = await engine.knownApps();
+  const apps = await engine.knownNames(APPS_MODULE);
   const isApp = word.includes('/') || isKnownApp(word, apps);
   if (next === '') return isApp || (apps.length > 0 && !RUN_SHAPE.test(word));
   if (isApp) throw usageError(`Unexpected argument ${shown(next)}.`, logs, `Type \`logs ${word}\`.`);

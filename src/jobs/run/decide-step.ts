@@ -1,71 +1,66 @@
-import { isLifeCycle } from '../../modules/contract/cloud.ts';
-import { isAlways, isMeasurement, type Step } from '../../modules/contract/plan.ts';
+import { joinReasons } from '../../core/text.ts';
+import { isAlways, isChange, isMeasurement, isRollback, isScript, type Step } from '../../modules/contract/plan.ts';
+import { isConclusive } from './choose-hosts.ts';
 import { isBad, type NextAction } from './next-action.ts';
-import { joinFixes, joinReasons } from './preview.ts';
-import { findStep, isConclusive, isRollback, needsRollback } from './release.ts';
+import { joinFixes } from './preview.ts';
 import { stepsOfMeasurement } from './results.ts';
-import type { HostState, RunState, StepState } from './state.ts';
-
-/** True while the host's work in this attempt has not begun. */
-function isDue(host: HostState, attempt: number): boolean {
-  return (
-    host.status === 'pending' || (host.attempt < attempt && (host.status === 'failed' || host.status === 'unknown'))
-  );
-}
+import { needsRollback } from './rollback.ts';
+import { findStep, type HostState, type RunState, type StepState } from './state.ts';
 
 const getName = ({ host }: HostState) => host;
+const isRunning = ({ status }: HostState) => status === 'running';
+const hasBegun = ({ attempt }: HostState) => attempt > 0;
+const getOrder = (step: Step) => (isScript(step) ? step.order : 'together');
 
-/** False for a host that the step leaves out, because the preview shows no change on it. */
+/** False for a host on which the step has nothing to do. */
 function isSelected(state: RunState, step: Step, { host }: HostState): boolean {
-  const isShown = () =>
-    (state.preview?.changes ?? []).some((change) => change.step === step.id && change.host === host);
-  if (isRollback(step)) return needsRollback(state, step);
+  if (isRollback(step)) return needsRollback(state, step.undoes);
+  const isShown = () => state.preview?.changes.some((one) => one.step === step.id && one.host === host) === true;
   if (isMeasurement(step)) {
-    const hosts = stepsOfMeasurement(state, step.measures).flatMap(({ progress }) => progress.hosts);
     // A measurement that has begun must be stopped.
-    return isShown() || hosts.some(({ attempt }) => attempt > 0);
+    return isShown() || stepsOfMeasurement(state, step.measures).some(({ progress }) => progress.hosts.some(hasBegun));
   }
-  if (step.kind === 'hetzner' && step.work.some(isLifeCycle)) {
-    // A host only rejoins the load balancers that it has begun to leave.
-    return isShown() || state.steps.some(({ hosts }) => hosts.some((one) => one.host === host && one.attempt > 0));
-  }
-  const onlyChanged = step.kind === 'enroll' || (step.kind === 'script' && step.onlyChanged === true);
-  return !onlyChanged || isShown();
+  if (!('onlyChanged' in step && step.onlyChanged === true) || isShown()) return true;
+  // The preview can't show that a host rejoins a load balancer. The host rejoins those that an earlier step has worked on.
+  return !isScript(step) && state.steps.some(({ hosts }) => hosts.some((one) => one.host === host && hasBegun(one)));
 }
 
-const isForAnyHost = (step: Step): boolean => step.kind === 'script' && step.order === 'any';
+/** Returns the selected hosts whose work has not begun in this attempt. */
+function listDue(state: RunState, step: Step, { hosts }: StepState): HostState[] {
+  const isDue = (host: HostState) => host.status === 'pending' || (host.attempt < state.attempt && isBad(host));
+  return hosts.filter((host) => isDue(host) && isSelected(state, step, host));
+}
 
-/** The host to try now. The one of a release's rollout goes first if it has answered there, and last if it was lost. */
-function nextOfAny(state: RunState, step: Step, { hosts }: StepState): HostState[] {
-  const running = hosts.filter(({ status }) => status === 'running');
-  if (running.length > 0 || hosts.some(isConclusive)) return running;
-  const known = findStep(state, 'rollout')?.hosts.find(({ attempt }) => attempt > 0);
+/**
+ * Returns the host to try now for a step with the order `any`. A rollback first tries the host of the step that it undoes.
+ * If that host was lost, the rollback tries it last.
+ */
+function nextOfAny(state: RunState, step: Step, progress: StepState): HostState[] {
+  const running = progress.hosts.filter(isRunning);
+  if (running.length > 0 || progress.hosts.some(isConclusive)) return running;
+  const known = isRollback(step) ? findStep(state, step.undoes)?.hosts.find(hasBegun) : undefined;
   const rank = ({ host }: HostState) => (host === known?.host ? (isConclusive(known) ? -1 : 1) : 0);
-  const due = hosts.filter((host) => isSelected(state, step, host) && isDue(host, state.attempt));
-  return due.sort((a, b) => rank(a) - rank(b)).slice(0, 1);
+  return listDue(state, step, progress)
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, 1);
 }
 
-/** Which hosts of a script step to work on now; empty: the step is over. */
-function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: string[]; gate: boolean } {
-  if (isForAnyHost(step)) return { hosts: nextOfAny(state, step, progress).map(getName), gate: false };
-  const { attempt } = state;
-  const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
-  const hasFailed = progress.hosts.some(
-    (host) => host.attempt === attempt && (host.status === 'failed' || host.status === 'unknown'),
-  );
-  const due = hasFailed
-    ? []
-    : progress.hosts.filter((host) => isSelected(state, step, host) && isDue(host, attempt)).map(getName);
+/** Returns the hosts to work on now, and whether the step's gate must pass first. Without any host, the step is over. */
+function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: HostState[]; gate: boolean } {
+  const order = getOrder(step);
+  if (order === 'any') return { hosts: nextOfAny(state, step, progress), gate: false };
+  const running = progress.hosts.filter(isRunning);
+  const hasFailed = progress.hosts.some((host) => host.attempt === state.attempt && isBad(host));
+  const due = hasFailed ? [] : listDue(state, step, progress);
   const isFirst = progress.hosts.every((host) => host.status !== 'ok');
-  const order = step.kind === 'script' ? step.order : 'together';
   const isOneAtATime = order === 'one-by-one' || (order === 'first-then-rest' && isFirst);
   if (isOneAtATime && running.length > 0) return { hosts: running, gate: false };
-  const gate = !isFirst && running.length === 0 && step.kind === 'script' && step.gateSeconds > 0;
+  const gate = !isFirst && running.length === 0 && isScript(step) && step.gateSeconds > 0;
   return { hosts: [...running, ...(isOneAtATime ? due.slice(0, 1) : due)], gate: gate && due.length > 0 };
 }
 
 function finishStep(step: Step, progress: StepState): NextAction {
-  const conclusive = isForAnyHost(step) ? progress.hosts.find(isConclusive) : undefined;
+  const conclusive = getOrder(step) === 'any' ? progress.hosts.find(isConclusive) : undefined;
   const bad = (conclusive === undefined ? progress.hosts : [conclusive]).filter(isBad);
   const worst = bad.find((host) => host.status === 'unknown') ?? bad[0];
   const worstFirst = worst === undefined ? [] : [worst, ...bad.filter((host) => host !== worst)];
@@ -81,21 +76,18 @@ function finishStep(step: Step, progress: StepState): NextAction {
   };
 }
 
-/** The next action of a pending or running step. */
+/** Returns the next action of a step that is pending or running. */
 export function decideStep(state: RunState, step: Step, progress: StepState): NextAction {
   if (progress.status === 'pending') {
     return { do: 'append', body: { type: 'step.started', step: step.id, attempt: state.attempt } };
   }
-  if (step.kind === 'checks') return { do: 'ask-checks', step: step.id };
-  if (step.kind === 'failover-history') return { do: 'read-failover-history', step: step.id };
-  if (step.kind === 'script' && step.gateSeconds > 0 && progress.baseline === undefined) {
+  if (!isScript(step) && !isChange(step)) return { do: 'run-checks', step: step.id };
+  if (isScript(step) && step.gateSeconds > 0 && progress.baseline === undefined) {
     return { do: 'baseline', step: step.id };
   }
   const { hosts, gate } = nextHosts(state, step, progress);
   if (hosts.length === 0) return finishStep(step, progress);
-  if (state.cancel !== undefined && !isAlways(step)) {
-    const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
-    return { do: 'work', step: step.id, hosts: running, gate: false };
-  }
-  return { do: 'work', step: step.id, hosts, gate };
+  const isCancelled = state.cancel !== undefined && !isAlways(step);
+  const allowed = isCancelled ? progress.hosts.filter(isRunning) : hosts;
+  return { do: 'work', step: step.id, hosts: allowed.map(getName), gate: gate && !isCancelled };
 }

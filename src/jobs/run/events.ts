@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { Release } from '../../modules/contract/apps.ts';
-import { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
+import { CheckResult } from '../../modules/contract/checks.ts';
+import { Choices } from '../../modules/contract/facts.ts';
+import { Management } from '../../modules/contract/module.ts';
 import { Risk, Plan } from '../../modules/contract/plan.ts';
 
 /** A person as policy.yaml knows them, and whether they came from Slack or the terminal. */
@@ -85,10 +86,6 @@ export type Problem = z.infer<typeof Problem>;
 export const Outcome = z.enum(['ok', 'failed', 'unknown']);
 export type Outcome = z.infer<typeof Outcome>;
 
-/** How a module came into KeyBuzz's care; `unmanaged`: it hasn't. */
-export const Management = z.enum(['deployed', 'adopted', 'unmanaged']);
-export type Management = z.infer<typeof Management>;
-
 /** Why a host could not be checked. Only a host that responded, but that we can't log in to, has a `fix`. */
 export const HostProblem = z.object({ host: z.string(), reason: z.string(), fix: z.string().optional() });
 export type HostProblem = z.infer<typeof HostProblem>;
@@ -160,9 +157,7 @@ export const EventBody = z.discriminatedUnion('type', [
     /** Hosts that the run goes on without. */
     leftOut: z.array(Problem).optional(),
     remarks: z.array(Remark).optional(),
-    /** Which of its plan's repairs the run carries out. */
-    repair: NamedRepair.optional(),
-    release: Release.optional(),
+    ...Choices.shape,
   }),
   z.object({
     type: z.literal('approval.requested'),

@@ -1,8 +1,9 @@
+import { joinReasons } from '../../core/text.ts';
 import type { LeftOutModule } from '../../modules/contract/coverage.ts';
 import { BOT_ITSELF, listStages, stageOfStep, type Stage } from '../../modules/contract/plan.ts';
 import type { Problem } from './events.ts';
 import { findLeftOut, hasTouched } from './next-action.ts';
-import { joinFixes, joinReasons, type Preview } from './preview.ts';
+import { joinFixes, type Preview } from './preview.ts';
 import type { RunState } from './state.ts';
 
 type Findings = Pick<Preview, 'changes' | 'problems'> & { leftOut: Problem[] };

@@ -1,6 +1,5 @@
 import { isChange, isMeasurement, stageOfStep, type Stage, type Step } from '../../modules/contract/plan.ts';
 import type { Ending, EventBody, Problem } from './events.ts';
-import { isRollback } from './release.ts';
 import type { HostState, RunState, RunSteps, StepState } from './state.ts';
 
 /** What a worker does next with a run. */
@@ -20,8 +19,8 @@ export type NextAction =
   | { do: 'decide-turn'; host: string; finishedPeers: number }
   /** The actions of different hosts or stages, of which some may be under way already. */
   | { do: 'together'; actions: NextAction[] }
-  | { do: 'ask-checks'; step: string }
-  | { do: 'read-failover-history'; step: string };
+  /** Run a step that only checks something. */
+  | { do: 'run-checks'; step: string };
 
 export const WAIT: NextAction = { do: 'wait', untilMs: undefined };
 
@@ -83,7 +82,8 @@ export function isPassed(state: RunState, step: Step, progress: StepState): bool
   return progress.status === 'ok' || (isBad(progress) && isOnlyReported(state, step));
 }
 
-/** True for a step whose failure doesn't stop the run: a measurement, a revert in Git, or the preflight checks of a plan-only run. */
+/** True for a step whose failure doesn't stop the run. In a plan-only run, the preflight checks are such a step. */
 export function isOnlyReported(state: RunState, step: Step): boolean {
-  return isMeasurement(step) || (step.kind === 'git' && isRollback(step)) || (state.previewOnly && isRequirement(step));
+  const mayFail = 'mayFail' in step && step.mayFail === true;
+  return mayFail || isMeasurement(step) || (state.previewOnly && isRequirement(step));
 }

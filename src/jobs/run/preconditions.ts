@@ -1,7 +1,7 @@
-import { andMore } from '../../core/text.ts';
+import { andMore, joinReasons } from '../../core/text.ts';
 import { hasEffect, type Stage, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { Change, Gate } from './events.ts';
-import { joinFixes, unapprovedChanges, joinReasons } from './preview.ts';
+import { joinFixes, unapprovedChanges } from './preview.ts';
 import { end, holdsOrAwaitsLocks, hasTouched, pauseRun, isPassed, type NextAction } from './next-action.ts';
 import type { ApprovalState, RunState } from './state.ts';
 

@@ -1,21 +1,29 @@
-import { withoutFullStop } from '../../core/text.ts';
+import { REASONS_MAX } from '../../core/text.ts';
 import { ConfigError, KeybuzzError, explainError } from '../../core/errors.ts';
 import { hashJson } from '../../core/hash.ts';
-import { GIT } from '../../modules/contract/apps.ts';
-import { BOT_ITSELF } from '../../modules/contract/plan.ts';
+import type { Choices, PreviewFacts } from '../../modules/contract/facts.ts';
+import { FUTILE } from '../../modules/contract/findings.ts';
+import { BOT_ITSELF, GIT } from '../../modules/contract/plan.ts';
 import type { Change, Diff, Problem } from './events.ts';
 
 /** What one step would do on one host. */
 export interface Preview {
+  /** The step's ID. */
+  step: string;
+  host: string;
   changes: Change[];
   diffs: Diff[];
   problems: Problem[];
+  facts: PreviewFacts;
+  /** Sentences about what the step leaves undone on the host. */
+  remarks: string[];
+  choices: Choices;
   /** Why the run goes on without this host. */
   leftOut?: Problem;
-  /** Set if the step takes a serving node out of its cluster, or moves the node's work to another node. */
-  leaves?: { step: string; host: string };
-  /** The host was unreachable, which is likely the cause of what the others report. */
+  /** The host was unreachable, which is the likely cause of the problems that other hosts report. */
   isUnreachable: boolean;
+  /** False if the host has a problem that another host of the step may not have. */
+  isConclusive: boolean;
 }
 
 /** All problems, those of unreachable hosts first: people read the first one. */
@@ -87,26 +95,12 @@ export function nameHost(host: string, sentence: string): string {
     : `${host}: ${sentence}`;
 }
 
-/** The code of a refusal about a whole cluster that ends the run: another command has to come first. */
-export const FUTILE = 'KEYBUZZ_RUN_FUTILE';
-
 /** An error as a problem of a host. The reason names the host, unless a setting of ours is wrong. */
 export function toProblem(step: string, host: string, error: unknown): Problem {
   if (!(error instanceof KeybuzzError)) return { host, step, reason: explainError(error), fix: '' };
   const { message, fix } = error;
   if (error.code === FUTILE) return { host, step, reason: message, fix, isFinal: true };
   return { host, step, reason: error instanceof ConfigError ? message : nameHost(host, message), fix };
-}
-
-/** Reasons in one sentence; the log has all of them. */
-const REASONS_MAX = 3;
-
-/** Each reason once: "redis-02 is unreachable (timeout); redis-03 is unreachable (timeout)." Empty without any. */
-export function joinReasons(problems: readonly Pick<Problem, 'reason'>[]): string {
-  const reasons = new Set(problems.map(({ reason }) => withoutFullStop(reason)).filter((reason) => reason !== ''));
-  if (reasons.size === 0) return '';
-  const more = reasons.size > REASONS_MAX ? [`${reasons.size - REASONS_MAX} more`] : [];
-  return `${[...[...reasons].slice(0, REASONS_MAX), ...more].join('; ')}.`;
 }
 
 /** What to do about it: once when it is the same everywhere, else host by host. */

@@ -1,7 +1,8 @@
+import { joinReasons } from '../../core/text.ts';
 import { decideStep } from './decide-step.ts';
 import { end, holdsOrAwaitsLocks, WAIT, type NextAction } from './next-action.ts';
 import { decideApproval } from './preconditions.ts';
-import { isHandover, joinFixes, joinReasons } from './preview.ts';
+import { isHandover, joinFixes } from './preview.ts';
 import type { RunState } from './state.ts';
 import { listPeers, listTurns, type Turn } from './turns.ts';
 

@@ -1,4 +1,5 @@
 import type { CheckResult } from '../../modules/contract/checks.ts';
+import type { Management } from '../../modules/contract/module.ts';
 import type { Risk, Plan } from '../../modules/contract/plan.ts';
 import type {
   Body,
@@ -7,7 +8,6 @@ import type {
   Ending,
   Fence,
   Gate,
-  Management,
   Origin,
   Outcome,
   Person,
@@ -133,9 +133,14 @@ export interface RunState {
 /** What tells how far a run has come. */
 export type RunSteps = Pick<RunState, 'plan' | 'steps'> & Partial<Pick<RunState, 'preview'>>;
 
-/** A host's progress in the step with this ID. */
-export function findHostState({ steps }: RunState, step: string, host: string): HostState | undefined {
-  return steps.find(({ id }) => id === step)?.hosts.find((one) => one.host === host);
+/** Returns the progress of the step with this ID. */
+export function findStep({ steps }: Pick<RunState, 'steps'>, id: string): StepState | undefined {
+  return steps.find((step) => step.id === id);
+}
+
+/** Returns a host's progress in the step with this ID. */
+export function findHostState(state: RunState, step: string, host: string): HostState | undefined {
+  return findStep(state, step)?.hosts.find((one) => one.host === host);
 }
 
 /** True unless the run has lost or retaken a lock between these two states. */

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { isScript } from '../../modules/contract/plan.ts';
 import { followDetached, inspectDetached, type RunKey } from '../../ssh/index.ts';
 import type { RunState } from '../run/state.ts';
 import type { HostTask } from './host-task.ts';
@@ -11,7 +12,7 @@ const ASK_AGAIN_MS = 500;
 function listOpenWork(state: RunState, task: HostTask): RunKey[] {
   const own = state.plan.steps.findIndex((step) => step.id === task.step.id);
   return state.plan.steps.slice(0, own).flatMap((step, index) => {
-    if (step.kind !== 'script' || step.mode === 'read') return [];
+    if (!isScript(step) || step.mode === 'read') return [];
     const host = state.steps[index]?.hosts.find(({ host }) => host === task.host);
     if (host?.status !== 'unknown' || host.work === 0) return [];
     return [{ run: state.runId, step: step.id, attempt: host.work }];

@@ -1,32 +1,28 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
-import { explainError } from '../../core/errors.ts';
-import { APPS_MODULE } from '../../modules/contract/apps.ts';
-import { findOutages, type CheckResult, type HostAnswer } from '../../modules/contract/checks.ts';
+import { explainError, HostError } from '../../core/errors.ts';
+import { GitError } from '../../git/program.ts';
+import { findOutages, type HostAnswer, type CheckReport } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
-import { type Module, type Probe, listCheckedHosts } from '../../modules/contract/module.ts';
-import { runRead, type ProtocolLine, type ScriptResult } from '../../ssh/index.ts';
-import { shouldExist } from '../store/managed-modules.ts';
+import { notPassing } from '../../modules/contract/findings.ts';
+import { type Module, type Probe, listCheckedHosts, type Inspector } from '../../modules/contract/module.ts';
+import { GIT } from '../../modules/contract/plan.ts';
+import { runRead, type ProtocolLine, type ScriptResult, tryLogin } from '../../ssh/index.ts';
+import { shouldExist, readManagement } from '../store/managed-modules.ts';
 import type { HostProblem } from '../run/events.ts';
-import { nameHost, joinReasons } from '../run/preview.ts';
-import { saveKnownApps } from '../store/known-apps.ts';
+import { nameHost } from '../run/preview.ts';
+import { saveKnownNames } from '../store/known-names.ts';
 import { isRedisFailure } from '../store/redis.ts';
-import { redactResult, withoutLog } from './check-texts.ts';
-import { askGit } from './release.ts';
-import { lockoutFacts } from './sshd-trial.ts';
-import { HOSTS_AT_ONCE, loadScriptCall, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
+import { redactResult, withoutLog } from '../../modules/contract/redaction.ts';
+import { loadScriptCall } from './script-call.ts';
+import { HOSTS_AT_ONCE, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Pause between checks while we wait for them to pass, ms. */
 const ASK_AGAIN_MS = 1_000;
 
 /** The host sent nothing, as opposed to a refusal. */
 const NO_RESPONSE = ['KEYBUZZ_HOST_UNREACHABLE', 'KEYBUZZ_HOST_TIMEOUT', 'KEYBUZZ_HOST_LINK_LOST'];
-
-export interface Answers {
-  results: CheckResult[];
-  hosts: (HostProblem & Pick<HostAnswer, 'outcome'>)[];
-}
 
 /** `::fact` lines by key; of a repeated key the last one counts. */
 export function collectFacts(lines: readonly ProtocolLine[]): Record<string, string> {
@@ -75,7 +71,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
     const isUnreachable = code.startsWith('KEYBUZZ_HOST_') || code === 'KEYBUZZ_SCRIPT_NOT_STARTED';
     const refusal = isUnreachable && !NO_RESPONSE.includes(code) ? { fix } : {};
     const answer = toHostAnswer(probe, result);
-    const tried = await lockoutFacts(context, { ...probe, facts: answer.facts }, signal);
+    const tried = await module.addFacts?.({ ...probe, facts: answer.facts }, createInspector(context, signal));
     return {
       answer: { ...answer, facts: { ...answer.facts, ...tried }, ...refusal },
       isUnreachable,
@@ -101,6 +97,19 @@ async function askCloud(context: WorkerContext, module: Module, signal: AbortSig
   }
 }
 
+/** Returns the images that Git names, as the report of one more host. Without a repository there is no such report. */
+async function askGit({ git }: WorkerContext): Promise<HostAnswer[]> {
+  if (git === undefined) return [];
+  const answer = { host: GIT, facts: {}, checks: [], reason: '' };
+  try {
+    const lines = (await git.peek()).lines.filter(({ overriddenIn }) => overriddenIn === '');
+    return [{ ...answer, outcome: 'ok', facts: { images: JSON.stringify(lines) } }];
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    return [{ ...answer, outcome: 'failed', reason: error.message }];
+  }
+}
+
 function problemIn({ host, reason, fix }: HostProblem): HostProblem {
   return { host, reason, ...(fix === undefined ? {} : { fix }) };
 }
@@ -115,7 +124,7 @@ interface CheckRequest {
 
 /** The answers about a module, and its unreachable hosts. */
 export interface ProbeAnswers {
-  answers: Answers;
+  answers: CheckReport;
   /** What the results were made from. */
   reports: HostAnswer[];
   unreachable: HostProblem[];
@@ -144,7 +153,7 @@ export async function askProbes(
   const asking = probes.map((probe) => queue.add(() => askHost(context, module, probe, signal)));
   const outside = (module.outsideProbes?.(inventory) ?? []).map((probe) => askHost(context, module, probe, signal));
   const cloud = hosts === undefined ? askCloud(context, module, signal) : Promise.resolve([]);
-  const git = module.name === APPS_MODULE ? askGit(context) : Promise.resolve([]);
+  const git = module.readsGit ? askGit(context) : Promise.resolve([]);
   const [replies, outsideReplies, cloudAnswers, gitAnswers] = await Promise.all([
     Promise.all(asking),
     Promise.all(outside),
@@ -157,8 +166,8 @@ export async function askProbes(
   const answers = [...replies.map(({ answer }) => answer), ...cloudAnswers];
   const reports = [...answers, ...outsideReplies.map(({ answer }) => answer), ...gitAnswers];
   const results = module.assess(assessed, reports).map(redactResult);
-  const apps = results.flatMap((result) => result.apps ?? []).map(({ name }) => name);
-  if (apps.length > 0) await saveKnownApps(context.store, apps);
+  const names = module.listNames?.(results) ?? [];
+  if (names.length > 0) await saveKnownNames(context.store, module.name, names);
   return {
     answers: {
       results: request.keepsLogs === true ? results : results.map(withoutLog),
@@ -180,65 +189,55 @@ export async function isAbsent(
   { answers: { results }, unreachable }: ProbeAnswers,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { traces, checks } = module;
+  const { tracesProbe: probe, checks } = module;
   if (module.cloud !== undefined) {
     const hasNothing = results.some(({ check, count }) => check === 'exists' && count?.ok === 0);
     return hasNothing && !(await shouldExist(context.store, module.name));
   }
-  if (traces === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
+  if (probe === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
   if (await shouldExist(context.store, module.name)) return false;
-  const probe = { script: 'base/status-service.sh', inputs: { TRACES: traces }, timeoutSeconds: 20 };
   const hosts = listCheckedHosts(module, context.inventory);
   const replies = await Promise.all(hosts.map((host) => askHost(context, module, { ...probe, host }, signal)));
   return replies.every(({ answer }) => answer.facts.installed === 'no');
 }
 
 /** Like `askProbes`, without the unreachable hosts. */
-export async function askChecks(context: WorkerContext, request: CheckRequest, signal: AbortSignal): Promise<Answers> {
+export async function askChecks(
+  context: WorkerContext,
+  request: CheckRequest,
+  signal: AbortSignal,
+): Promise<CheckReport> {
   return (await askProbes(context, request, signal)).answers;
 }
 
-/** Runs a module's checks. `unmounted` names the hosts on which a volume with its data is missing. */
-export type Checker = (module: Module) => Promise<Answers & { unmounted: string[] }>;
-
-/** A checker that asks the hosts of each module only once, however many guards of a preview need their answers. */
-export function createChecker(context: WorkerContext, signal: AbortSignal): Checker {
-  const asked = new Map<string, Promise<ProbeAnswers>>();
-  return async (module) => {
-    const asking = asked.get(module.name) ?? askProbes(context, { module }, signal);
-    asked.set(module.name, asking);
-    const { answers, reports } = await asking;
-    // An adopted module assesses the same reports differently.
-    const results = module.assess(context.inventory, reports).map(redactResult).map(withoutLog);
-    const unmounted = reports.filter(({ facts }) => 'disk.unmounted' in facts).map(({ host }) => host);
-    return { ...answers, results, unmounted };
+/** Returns an inspector that probes the hosts of each module only once, however many guards need the module's checks. */
+export function createInspector(context: WorkerContext, signal: AbortSignal): Inspector {
+  const { inventory, store, pool } = context;
+  const probed = new Map<string, Promise<ProbeAnswers>>();
+  return {
+    inventory,
+    readManagement: (module) => readManagement(store, module),
+    async runChecks(module) {
+      const probing = probed.get(module.name) ?? askProbes(context, { module }, signal);
+      probed.set(module.name, probing);
+      const { answers, reports } = await probing;
+      // An adopted module assesses the same reports differently.
+      const results = module.assess(inventory, reports).map(redactResult).map(withoutLog);
+      const unmounted = reports.filter(({ facts }) => 'disk.unmounted' in facts).map(({ host }) => host);
+      return { ...answers, results, unmounted };
+    },
+    async tryLogin(host, script, inputs) {
+      const request = { script: context.assemble(script), inputs, signal };
+      const { result, refusal } = await tryLogin(pool, getSshTarget(context, host), request);
+      if (refusal === undefined) return undefined;
+      if (result.outcome !== 'ok') {
+        const code = 'KEYBUZZ_SSHD_UNTRIED';
+        throw new HostError(`Can't try the settings of sshd: ${result.reason}`, { code, fix: result.fix });
+      }
+      const log = result.lines.find((line) => line.kind === 'fact')?.value;
+      return log === undefined ? refusal : `${refusal} ("${log}")`;
+    },
   };
-}
-
-/** Ids of the checks that passed, without a warning: what must pass again afterwards. */
-export function listPassing(results: readonly CheckResult[]): string[] {
-  return results.filter(({ answer }) => answer === 'pass').map(({ check }) => check);
-}
-
-/** The checks of `must` that did not pass. `warn` passes; `unknown` and a missing answer do not. */
-export function notPassing(results: readonly CheckResult[], must: readonly string[]): CheckResult[] {
-  return must.flatMap((check) => {
-    const result = results.find((answered) => answered.check === check);
-    if (result === undefined) {
-      return [{ check, answer: 'unknown' as const, value: '', text: `${check} was not checked` }];
-    }
-    return result.answer === 'fail' || result.answer === 'unknown' ? [result] : [];
-  });
-}
-
-/** Why checks failed, each reason once: "redis-02 is 12 MB behind; redis-03 is unreachable (timeout)." */
-export function sentenceOfChecks(failing: readonly CheckResult[]): string {
-  const found = failing.map(({ check, text, findings }) => findings ?? [text === '' ? `${check} failed` : text]);
-  const reasons = found.map((findings, at) => {
-    const earlier = found.slice(0, at).flat();
-    return { reason: findings.filter((finding) => !earlier.includes(finding)).join('; ') };
-  });
-  return joinReasons(reasons);
 }
 
 /** Repeats the checks until all of `must` pass or the deadline (seconds from now) is over. Returns the last answers. */

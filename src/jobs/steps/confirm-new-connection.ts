@@ -2,7 +2,8 @@ import { type ScriptStep, moduleOfStep } from '../../modules/contract/plan.ts';
 import { followDetached, type RunKey, type ScriptResult } from '../../ssh/index.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import { startUntilAnswered, type HostTask } from './host-task.ts';
-import { loadScriptCall, getSshTarget, type WorkerContext } from './worker-context.ts';
+import { loadScriptCall } from './script-call.ts';
+import { getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** A script that has succeeded on a host, and what confirms it. */
 interface Confirming {

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
 import { type StartRequest, type ProtocolLine, startDetached, type ScriptResult } from '../../ssh/index.ts';
+import { isConclusive } from '../run/choose-hosts.ts';
 import type { EventBody, Change, Diff } from '../run/events.ts';
 import { nameHost } from '../run/preview.ts';
-import { isConclusive } from '../run/release.ts';
 import { findHostState, type HostState, type RunState } from '../run/state.ts';
 import type { RunLog } from '../store/run-log.ts';
 import { type WorkerContext, getSshTarget } from './worker-context.ts';

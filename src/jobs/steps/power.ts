@@ -4,7 +4,8 @@ import type { Boot, CloudChange, CloudPreview, PowerNote } from '../../hetzner/i
 import type { PowerWork } from '../../modules/contract/cloud.ts';
 import { runRead } from '../../ssh/index.ts';
 import { collectFacts } from './checks.ts';
-import { plannedScript, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
+import { plannedScript } from './script-call.ts';
+import { requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
 const ASK_SECONDS = 10;

@@ -1,22 +1,21 @@
+import type * as z from 'zod';
 import { ConfigError, DefectError } from '../../core/errors.ts';
-import { sha256 } from '../../core/hash.ts';
-import { createRedact, deriveSecret, Secret, type Redact } from '../../core/secret.ts';
+import { Secret } from '../../core/secret.ts';
 import type { Repository } from '../../git/repository.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
-import type { Module } from '../../modules/contract/module.ts';
-import type { ScriptStep } from '../../modules/contract/plan.ts';
-import { listSecrets } from '../../modules/contract/secrets.ts';
-import type { AssembledScript, Inputs, SshPool, SshTarget } from '../../ssh/index.ts';
+import type { Module, Inspector } from '../../modules/contract/module.ts';
+import type { Step, StepsByKind } from '../../modules/contract/plan.ts';
+import type { AssembledScript, SshPool, SshTarget } from '../../ssh/index.ts';
 import type { ChangeFreeze } from '../approvals/change-freeze.ts';
 import type { Locks } from '../locks/locks.ts';
+import type { Body, Change } from '../run/events.ts';
 import type { LostRights } from '../run/lost-rights.ts';
+import type { Preview } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
-import { createKeys } from '../store/keys.ts';
 import type { Queues } from '../store/queues.ts';
-import { withRedisErrors } from '../store/redis.ts';
-import type { LogStore } from '../store/run-log.ts';
-import type { Credentials, Fallback } from './credentials.ts';
+import type { LogStore, RunLog } from '../store/run-log.ts';
+import type { Credentials } from './credentials.ts';
 
 export interface WorkerContext {
   store: LogStore;
@@ -25,6 +24,7 @@ export interface WorkerContext {
   pool: SshPool;
   inventory: Inventory;
   modules: readonly Module[];
+  stepKinds: StepKinds;
   assemble: (script: string) => AssembledScript;
   credentials: Credentials;
   /** The worker's own, to redact them. */
@@ -50,6 +50,72 @@ export interface WorkerContext {
   /** Writes to the process's log, which nobody can change through Redis. */
   trace?: ((what: string, fields: object) => void) | undefined;
 }
+
+/** What the worker knows while it previews or checks something for a run. */
+export interface ReadJob {
+  context: WorkerContext;
+  state: RunState;
+  /** It runs the checks of each module only once for the whole job. */
+  inspector: Inspector;
+  /** The names of the modules that the run installs. Their missing credentials are generated. */
+  installs: readonly string[];
+  /** Aborts when the worker must stop. */
+  signal: AbortSignal;
+}
+
+/** What the worker has while it advances a run. */
+export interface RunJob {
+  context: WorkerContext;
+  log: RunLog;
+  /** Aborts when the worker must stop. */
+  signal: AbortSignal;
+}
+
+/** What a kind of step has found in a preview. The engine adds an empty value for every field that is missing. */
+export type Found = Partial<Omit<Preview, 'step' | 'host' | 'facts'>> & { facts?: Record<string, string> };
+
+/** What all kinds of steps have that work host by host. The engine decides when and where, and takes the locks and the approval. */
+interface Previewed<S extends Step> {
+  schema: z.ZodType<S>;
+  /** Finds out what the step would change on the host, and changes nothing. An error becomes a problem of the preview. */
+  preview(job: ReadJob, step: S, host: string): Promise<Found>;
+  /** Previews a clean-up step for a host that an earlier run has left without its clean-up. Only a rolling run calls it. */
+  previewLeftOver?(job: ReadJob, step: S, host: string): Promise<Found>;
+}
+
+/** A kind of step that the worker carries out itself. The engine logs its start, and its changes or its error. */
+export interface LocalKind<S extends Step = Step> extends Previewed<S> {
+  /** Makes the changes and returns them. It must be safe to repeat, because a worker that takes over the run calls it again. */
+  apply(job: RunJob & { state: RunState }, step: S, host: string): Promise<Change[]>;
+}
+
+/** A kind of step whose work goes on without the worker, so the kind itself must keep track of that work in the run log. */
+export interface ScriptKind<S extends Step = Step> extends Previewed<S> {
+  /** Starts or continues the work on the host, until its result is in the run log. */
+  follow(job: RunJob, step: S, host: string): Promise<void>;
+}
+
+/** What a step that only checks has found. */
+export interface Checked {
+  report?: Omit<Body<'checks.answered'>, 'type' | 'step'>;
+  /** Why the step did not pass, or undefined if it passed. */
+  failure: { outcome: 'failed' | 'unknown'; reason: string; fix: string } | undefined;
+}
+
+/** A kind of step that only checks something. It needs neither a preview nor an approval. */
+export interface CheckKind<S extends Step = Step> {
+  schema: z.ZodType<S>;
+  check(job: ReadJob, step: S): Promise<Checked>;
+}
+
+type KindOf<S extends Step> = S extends { script: unknown }
+  ? ScriptKind<S>
+  : S extends { places: unknown }
+    ? LocalKind<S>
+    : CheckKind<S>;
+
+/** The table of all kinds of steps. */
+export type StepKinds = { [K in keyof StepsByKind]: KindOf<StepsByKind[K]> };
 
 /** The Hetzner project of the worker. Throws ConfigError when it has no token. */
 export function requireProject({ hetzner }: Pick<WorkerContext, 'hetzner'>): Hetzner {
@@ -84,110 +150,4 @@ export function getModule(context: WorkerContext, name: string): Module {
     code: 'KEYBUZZ_MODULE_UNKNOWN',
     fix: 'Update the bot and the worker to the same version.',
   });
-}
-
-/** What it takes to run a script on a host: its text, inputs and secrets, and a redactor for all secrets of the module. */
-export interface ScriptCall {
-  script: AssembledScript;
-  inputs: Inputs;
-  secrets: Secret[];
-  redact: Redact;
-}
-
-/** Longer than any run waits for people: a run that was previewed by one version can be finished by the next. */
-const SCRIPT_MEMORY_SECONDS = 90 * 24 * 3600;
-
-/** A script is stored again after this time, long before it expires. */
-const STORE_AGAIN_MS = 24 * 3_600_000;
-
-/** When this process last stored a script, by store and hash: once a day is enough, not once per host and step. */
-const storedMs = new WeakMap<LogStore, Map<string, number>>();
-
-async function storeScript(store: LogStore, script: AssembledScript): Promise<void> {
-  const known = storedMs.get(store) ?? new Map<string, number>();
-  storedMs.set(store, known);
-  const now = store.clock.nowMs();
-  if (now - (known.get(script.hash) ?? -Infinity) < STORE_AGAIN_MS) return;
-  await withRedisErrors(
-    store.redis.set(createKeys(store.prefix).script(script.hash), script.text, 'EX', SCRIPT_MEMORY_SECONDS),
-  );
-  known.set(script.hash, now);
-}
-
-/**
- * The exact script that was planned: ours, which is also stored for workers that take over the run, or the one stored
- * by a worker of another version. Throws ConfigError when there is none.
- */
-export async function plannedScript(
-  { assemble, store }: WorkerContext,
-  step: Pick<ScriptStep, 'script' | 'scriptHash'>,
-): Promise<AssembledScript> {
-  const ours = assemble(step.script);
-  if (ours.hash === step.scriptHash) {
-    await storeScript(store, ours);
-    return ours;
-  }
-  const kept = await withRedisErrors(store.redis.get(createKeys(store.prefix).script(step.scriptHash)));
-  if (kept !== null && sha256(kept) === step.scriptHash) return { text: kept, hash: step.scriptHash };
-  throw new ConfigError(`The script ${step.script} has changed since the plan.`, {
-    code: 'KEYBUZZ_PLAN_OUTDATED',
-    fix: 'Start the run again to get a new plan.',
-  });
-}
-
-/** The error for a missing credential. Without any in its file, the module it belongs to is not deployed yet. */
-function missingCredential(
-  { name, credentials, adoption }: Module,
-  missing: string,
-  known: ReadonlyMap<string, Secret>,
-) {
-  const findOwner = (credential: string) => credentials.find((spec) => spec.name === credential)?.of ?? name;
-  const owner = findOwner(missing);
-  const isDeployed = [...known.keys()].some((credential) => findOwner(credential) === owner);
-  const done = adoption === undefined ? 'deployed' : 'deployed or adopted';
-  return new ConfigError(isDeployed ? `${missing} is missing in ${owner}.env.` : `${owner} is not ${done} yet.`, {
-    code: 'KEYBUZZ_CREDENTIAL_MISSING',
-    fix: isDeployed
-      ? `Deploy ${owner} again to create it, or add it to the file.`
-      : `${adoption === undefined ? 'Deploy' : 'Deploy or adopt'} it, or add its credentials to ${owner}.env (mode 0600).`,
-  });
-}
-
-/** A shorter secret of the worker may be a word that scripts report, such as `redis-01`. It is only redacted in logs. */
-const UNIQUE_LENGTH_MIN = 16;
-
-/**
- * Loads what a script needs on one host. It gets only the credentials that it names; one with `?` is empty if the module's
- * file lacks it. Throws ConfigError when the script has changed since the plan, or a credential is missing, also in `fallback`.
- */
-export async function loadScriptCall(
-  context: WorkerContext,
-  moduleName: string,
-  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'of' | 'secretScope' | 'redactsAll'> & { inputs: Inputs },
-  fallback?: Fallback,
-): Promise<ScriptCall> {
-  const module = getModule(context, step.of ?? moduleName);
-  const script = await plannedScript(context, step);
-  const known = await context.credentials.load(
-    module.name,
-    module.credentials,
-    step.of === undefined ? fallback : 'imported',
-  );
-  const secrets = listSecrets(script.text).map(({ name, isOptional }) => {
-    const secret = known.get(name);
-    if (secret !== undefined) return step.secretScope === undefined ? secret : deriveSecret(secret, step.secretScope);
-    if (step.of !== undefined || (isOptional && known.size > 0)) return new Secret(name, '');
-    throw missingCredential(module, name, known);
-  });
-  const isHidden = ({ name }: Secret) => !module.credentials.some((spec) => spec.name === name && spec.isName);
-  // For `redact` in lib.sh.
-  const inputs = { ...step.inputs, SECRET_NAMES: secrets.filter(isHidden).map(({ name }) => name) };
-  const own = context.secrets ?? [];
-  if (step.redactsAll === true) {
-    const all = await context.credentials.loadAll(context.modules.flatMap((one) => one.credentials));
-    return { script, inputs, secrets, redact: createRedact([...all, ...own]) };
-  }
-  const derived = step.secretScope === undefined ? [] : secrets;
-  const unique = own.filter((secret) => secret.reveal().length >= UNIQUE_LENGTH_MIN);
-  return { script, inputs, secrets, redact: createRedact([...known.values(), ...derived, ...unique].filter(isHidden)) };
 }

@@ -76,8 +76,8 @@ export interface Keys {
   unreviewed: string;
   /** Set: names of the adopted modules. */
   adopted: string;
-  /** String: the full names of the cluster's apps, with spaces between them. */
-  knownApps: string;
+  /** String: the names that a module's checks have found, with spaces between them. */
+  knownNames(module: string): string;
   /** String: what the monitor last saw of the Hetzner project, as JSON. */
   hetznerCursor: string;
   /** Sorted set, bounded: the actions that runs have requested from Hetzner, as JSON, by time (epoch ms). */
@@ -156,7 +156,7 @@ export function createKeys(prefix: string): Keys {
     refusals: (person) => at('refusals', person),
     unreviewed: at('unreviewed'),
     adopted: at('adopted'),
-    knownApps: at('known-apps'),
+    knownNames: (module) => at(`known-${module}`),
     hetznerCursor: at('hetzner', 'snapshot'),
     hetznerRequests: at('hetzner', 'intents'),
     seen: at('seen'),

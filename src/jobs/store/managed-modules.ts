@@ -2,8 +2,8 @@
 
 import { LRUCache } from 'lru-cache';
 import { ExternalError } from '../../core/errors.ts';
+import type { Management } from '../../modules/contract/module.ts';
 import { isChange, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
-import type { Management } from '../run/events.ts';
 import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
 import { readAdopted } from './adopted.ts';

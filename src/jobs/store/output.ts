@@ -1,4 +1,4 @@
-import { isExcerpt } from '../../modules/contract/apps.ts';
+import { isExcerpt } from '../../modules/contract/facts.ts';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
 import type { HostState, RunState, StepState } from '../run/state.ts';
 import { createKeys } from './keys.ts';

@@ -1,8 +1,7 @@
 import { setMaxListeners } from 'node:events';
-import { hostname } from 'node:os';
 import PQueue from 'p-queue';
 import { ConfigError, ExternalError, KeybuzzError, explainError } from '../../core/errors.ts';
-import type { CheckResult } from '../../modules/contract/checks.ts';
+import { notPassing, listPassing, sentenceOfChecks } from '../../modules/contract/findings.ts';
 import {
   hostsOfStep,
   isChange,
@@ -10,38 +9,27 @@ import {
   type Step,
   moduleOfStep,
   stepsOfStage,
+  isScript,
 } from '../../modules/contract/plan.ts';
-import { readProofs } from '../audit/failover-history.ts';
-import { withAdopted } from '../../modules/contract/adopted.ts';
 import { decideRights } from '../run/lost-rights.ts';
-import { readAdopted } from '../store/adopted.ts';
 import { decide, isNext, listDueLocks, type NextAction } from '../run/decide.ts';
 import type { EventBody } from '../run/events.ts';
 import { decideFormat } from '../run/format.ts';
 import { currentStage } from '../run/preconditions.ts';
-import type { RunState } from '../run/state.ts';
-import { askChecks, askUntilPassing, notPassing, listPassing, sentenceOfChecks } from '../steps/checks.ts';
-import { assessCredentials } from '../steps/credentials.ts';
-import { workAtHetzner } from '../steps/hetzner.ts';
-import { workLocally } from '../steps/local-action.ts';
-import { workOnHost } from '../steps/script.ts';
-import { HOSTS_AT_ONCE, getModule, type WorkerContext } from '../steps/worker-context.ts';
-import { openLog, type RunLog } from '../store/run-log.ts';
-import { runChecks } from './checks-step.ts';
-import { guardChange } from './freeze-guard.ts';
+import { type RunState, findHostState } from '../run/state.ts';
+import { askChecks, askUntilPassing } from '../steps/checks.ts';
+import { HOSTS_AT_ONCE, getModule, type WorkerContext, type RunJob, type ReadJob } from '../steps/worker-context.ts';
+import { openLog } from '../store/run-log.ts';
+import { applyLocally } from './apply-step.ts';
+import { decideFreeze } from './freeze.ts';
+import { getKind, openReadJob } from './preview-step.ts';
 import { decideTurn } from './preview-turns.ts';
 import { takePreview } from './preview.ts';
 
 type ActionOf<T extends NextAction['do']> = Extract<NextAction, { do: T }>;
 
 /** Actions that change nothing on any host. */
-type ReadAction = ActionOf<'preview' | 'decide-turn' | 'ask-checks'>;
-
-interface RunJob {
-  context: WorkerContext;
-  log: RunLog;
-  signal: AbortSignal;
-}
+type ReadAction = ActionOf<'preview' | 'decide-turn' | 'run-checks'>;
 
 function getStep(state: RunState, id: string): Step {
   const step = state.plan.steps.find((candidate) => candidate.id === id);
@@ -60,20 +48,20 @@ function appendIf(job: RunJob, action: NextAction['do'], ...bodies: EventBody[])
   return job.log.append((state) => (decideNext(job.context, state).do === action ? bodies : undefined));
 }
 
-/** The event that follows from a state alone. It is written together with the events that led to that state. */
+/** Returns the event that follows from a state alone. It is written together with the events that led to that state. */
 function findFollowUp(context: WorkerContext, state: RunState): EventBody | undefined {
   const next = decideNext(context, state);
   return next.do === 'append' ? next.body : undefined;
 }
 
-/** False when the run waits for its locks in the queue. */
+/** Takes the locks that are due. Returns false if the run has to wait for them in a queue. */
 async function acquireLocks(job: RunJob, state: RunState): Promise<boolean> {
   const { locks } = job.context;
   const why = { owner: state.person.name, reason: state.command };
   const acquired = await locks.acquire(state.runId, listDueLocks(state), why);
   if (acquired.taken) {
     const after = await appendIf(job, 'acquire-locks', { type: 'locks.taken', fences: acquired.fences });
-    // Give them back if another worker has finished the run or this stage since the decision.
+    // The locks are given back if another worker has finished the run or this stage since the decision.
     const isOurs = acquired.fences.every(({ number }) => after.fences.some((fence) => fence.number === number));
     if (!isOurs) {
       const taken = acquired.fences.map(({ lock }) => lock);
@@ -86,17 +74,34 @@ async function acquireLocks(job: RunJob, state: RunState): Promise<boolean> {
   if (state.waitingFor?.lock !== lock || state.waitingFor.holder !== holder) {
     const after = await appendIf(job, 'acquire-locks', { type: 'locks.waiting', lock, holder, since });
     if (after.waitingFor !== undefined) return false;
-    // It was cancelled or lost its rights meanwhile. A place that its log doesn't know of would block the queue.
+    // The run was cancelled or has lost its rights meanwhile. A place that its log doesn't know of would block the queue.
     for (const runId of await locks.release(state.runId, state.plan.locks, [])) await job.context.queues.enqueue(runId);
     return true;
   }
   return false;
 }
 
-async function releaseLocks(job: RunJob, state: RunState): Promise<void> {
-  const waiting = await job.context.locks.release(state.runId, state.plan.locks, state.fences);
-  await appendIf(job, 'release-locks', { type: 'locks.released' });
-  for (const runId of waiting) await job.context.queues.enqueue(runId);
+/** Frees the run's locks and its places in their queues, and wakes the runs that wait for them. */
+async function releaseLocks({ context, log }: RunJob, state: RunState, isStillDue: (now: RunState) => boolean) {
+  const waiting = await context.locks.release(state.runId, state.plan.locks, state.fences);
+  await log.append((now) => (isStillDue(now) ? { type: 'locks.released' } : undefined));
+  for (const runId of waiting) await context.queues.enqueue(runId);
+}
+
+/**
+ * Applies a change freeze before a run changes these hosts. Returns the hosts that may be worked on. During a freeze, these are
+ * only the hosts where work has begun. Returns undefined if the freeze has refused or paused the run.
+ */
+async function applyFreeze(job: RunJob, state: RunState, step: string, hosts: string[]): Promise<string[] | undefined> {
+  const freeze = await job.context.changeFreeze();
+  const next = freeze && decideFreeze(state, step, freeze);
+  if (next === undefined) return hosts;
+  const running = hosts.filter((host) => findHostState(state, step, host)?.status === 'running');
+  if (running.length > 0) return running;
+  const isStillDue = (now: RunState) => now.seq === state.seq;
+  if (next.do === 'release-locks') await releaseLocks(job, state, isStillDue);
+  if (next.do === 'append') await job.log.append((now) => (isStillDue(now) ? next.body : undefined));
+  return undefined;
 }
 
 async function finishStep(job: RunJob, step: string, problem: { reason: string; fix: string }): Promise<void> {
@@ -106,25 +111,15 @@ async function finishStep(job: RunJob, step: string, problem: { reason: string; 
   });
 }
 
-async function checkFailoverHistory(job: RunJob, next: ActionOf<'read-failover-history'>): Promise<void> {
-  const results = await checkCredentialsAndFailovers(job.context);
-  await appendIf(
-    job,
-    'read-failover-history',
-    { type: 'checks.answered', step: next.step, results, hosts: [] },
-    { type: 'step.finished', step: next.step, outcome: 'ok', reason: '', fix: '' },
-  );
-}
-
 async function takeBaseline(job: RunJob, state: RunState, step: string): Promise<void> {
   const module = getModule(job.context, moduleOfStep(state.plan, step));
   const { results } = await askChecks(job.context, { module }, job.signal);
   await appendIf(job, 'baseline', { type: 'step.baseline', step, passing: listPassing(results) });
 }
 
-/** True when everything that passed before the step passes again. */
+/** Waits until every check that passed before the step passes again. If one doesn't, it fails the step and returns false. */
 async function passGate(job: RunJob, state: RunState, step: Step): Promise<boolean> {
-  if (step.kind !== 'script') return true;
+  if (!isScript(step)) return true;
   const must = state.steps.find(({ id }) => id === step.id)?.baseline ?? [];
   const module = getModule(job.context, moduleOfStep(state.plan, step.id));
   const request = { module, must, deadlineSeconds: step.gateSeconds };
@@ -139,20 +134,20 @@ async function passGate(job: RunJob, state: RunState, step: Step): Promise<boole
 /** Leaves a record outside Redis of what is about to run, where, and for whom. */
 function trace({ context }: RunJob, state: RunState, what: string, { step, host }: { step: Step; host: string }): void {
   const { runId: run, person, command } = state;
-  const script = step.kind === 'script' && { script: step.script, scriptHash: step.scriptHash };
+  const script = isScript(step) && { script: step.script, scriptHash: step.scriptHash };
   context.trace?.(what, { run, person: person.id, command, step: step.id, host, ...script });
 }
 
-/** A preview runs scripts, too. */
+/** Traces checks and previews, because they run scripts on hosts, too. */
 function traceRead(job: RunJob, state: RunState, next: ReadAction): void {
-  if (next.do === 'ask-checks') {
+  if (next.do === 'run-checks') {
     const step = getStep(state, next.step);
     if (step.kind === 'checks') trace(job, state, 'step started', { step, host: step.hosts?.join(' ') ?? 'all' });
     return;
   }
   const stage = listStages(state.plan).find(({ id }) => id === (next.do === 'preview' ? next.stage : next.host));
   for (const step of stage === undefined ? state.plan.steps : stepsOfStage(state.plan, stage)) {
-    if (step.kind === 'script') trace(job, state, 'planning step', { step, host: hostsOfStep(step).join(' ') });
+    if (isScript(step)) trace(job, state, 'planning step', { step, host: hostsOfStep(step).join(' ') });
   }
 }
 
@@ -160,16 +155,13 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
   const step = getStep(state, next.step);
   if (next.gate && !(await passGate(job, state, step))) return;
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
-  const { context, log, signal } = job;
+  const kind = getKind(job.context, step, 'preview');
   const results = await Promise.allSettled(
     next.hosts.map((host) =>
       queue.add(async () => {
-        signal.throwIfAborted();
+        job.signal.throwIfAborted();
         trace(job, state, 'step started', { step, host });
-        if (step.kind === 'script') await workOnHost(context, { log, step, host, signal });
-        if (step.kind === 'enroll' || step.kind === 'force-unlock' || step.kind === 'adopt' || step.kind === 'git')
-          await workLocally(context, { log, step, host, signal });
-        if (step.kind === 'hetzner') await workAtHetzner(context, { log, step, host, signal });
+        await ('follow' in kind ? kind.follow(job, step, host) : applyLocally(job, kind, step, host));
       }),
     ),
   );
@@ -180,32 +172,31 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
   } else if (errors.length > 0) throw errors[0];
 }
 
-/** Performs the action and returns its events, also about unreachable hosts. Throws when the worker must stop. */
-async function performRead(
-  context: WorkerContext,
-  state: RunState,
-  next: ReadAction,
-  signal: AbortSignal,
-): Promise<EventBody[]> {
-  if (next.do === 'preview') return [await takePreview(context, state, next, signal)];
-  if (next.do === 'decide-turn') return decideTurn(context, state, next.host, signal);
-  const step = state.plan.steps.find(({ id }) => id === next.step);
-  return step?.kind === 'checks' ? runChecks(context, state, step, signal) : [];
+/** Runs a step that only checks something, and returns its events. */
+async function runChecks(job: ReadJob, step: Step): Promise<EventBody[]> {
+  const { report, failure } = await getKind(job.context, step, 'check').check(job, step);
+  const finished: EventBody = { type: 'step.finished', step: step.id, outcome: 'ok', reason: '', fix: '', ...failure };
+  return report === undefined ? [finished] : [{ type: 'checks.answered', step: step.id, ...report }, finished];
 }
 
-/** Performs a read-only action and logs its result, unless the run has moved on meanwhile. */
+async function performRead(job: ReadJob, next: ReadAction): Promise<EventBody[]> {
+  if (next.do === 'preview') return [await takePreview(job, next)];
+  return next.do === 'decide-turn' ? decideTurn(job, next.host) : runChecks(job, getStep(job.state, next.step));
+}
+
+/** Performs an action that changes nothing, and logs its result unless the run has moved on meanwhile. */
 async function performAndLog({ context, log, signal }: RunJob, state: RunState, next: ReadAction): Promise<void> {
-  const bodies = await performRead(context, state, next, signal);
+  const bodies = await performRead(await openReadJob(context, state, signal), next);
   await log.append((newest) => (isNext(newest, next, context.store.clock.nowMs()) ? bodies : undefined));
 }
 
-/** Id of the current stage's first change step; empty when there is none. */
+/** Returns the ID of the current stage's first change step, or an empty text if it has none. */
 function firstChange(state: RunState): string {
   const ids = currentStage(state)?.steps ?? [];
   return state.plan.steps.find((step) => ids.includes(step.id) && isChange(step))?.id ?? '';
 }
 
-/** Performs the actions of several hosts, and starts each new one as soon as it is due, for as long as there are any. */
+/** Performs the actions of several hosts at once. Each new action starts as soon as it is due, until none is left. */
 async function doTogether(job: RunJob, first: RunState): Promise<void> {
   const running = new Map<string, Promise<string>>();
   const stop = new AbortController();
@@ -235,7 +226,7 @@ async function doTogether(job: RunJob, first: RunState): Promise<void> {
   }
 }
 
-/** Performs one action. False: there is nothing more to do now. */
+/** Performs one action. Returns false if there is nothing more to do now. */
 async function doNext(job: RunJob, state: RunState, next: NextAction): Promise<boolean> {
   switch (next.do) {
     case 'wait':
@@ -248,34 +239,31 @@ async function doNext(job: RunJob, state: RunState, next: NextAction): Promise<b
       return true;
     case 'preview':
     case 'decide-turn':
-    case 'ask-checks':
+    case 'run-checks':
       traceRead(job, state, next);
       await performAndLog(job, state, next);
       return true;
     case 'acquire-locks': {
-      const allowed = await guardChange(job, state, { step: firstChange(state), hosts: [] });
+      const allowed = await applyFreeze(job, state, firstChange(state), []);
       return allowed === undefined || acquireLocks(job, state);
     }
     case 'release-locks':
-      await releaseLocks(job, state);
+      await releaseLocks(job, state, (now) => decideNext(job.context, now).do === 'release-locks');
       return true;
     case 'baseline':
       await takeBaseline(job, state, next.step);
       return true;
-    case 'read-failover-history':
-      await checkFailoverHistory(job, next);
-      return true;
     case 'work': {
-      const hosts = await guardChange(job, state, next);
+      const hosts = await applyFreeze(job, state, next.step, next.hosts);
       if (hosts === undefined) return true;
       const isWhole = hosts.length === next.hosts.length;
-      await work(job, state, { ...next, hosts: [...hosts], gate: next.gate && isWhole });
+      await work(job, state, { ...next, hosts, gate: next.gate && isWhole });
       return true;
     }
   }
 }
 
-/** Pauses a run after a defect, or ends one that only reads: otherwise each sweep would try it again. */
+/** Pauses a run after a defect, or ends the run if it only reads. Otherwise the run would be tried again and again. */
 async function stopOnDefect(job: RunJob, error: unknown): Promise<void> {
   const { message: reason, fix } =
     error instanceof KeybuzzError
@@ -314,11 +302,4 @@ export async function advance(context: WorkerContext, runId: string, signal: Abo
     await stopOnDefect(job, error);
   }
   return (await log.refresh()).seq;
-}
-
-/** Checks the credentials files, and when each module last failed over successfully. */
-async function checkCredentialsAndFailovers(context: WorkerContext): Promise<CheckResult[]> {
-  const { modules, credentials } = context;
-  const survey = await credentials.survey(withAdopted(modules, await readAdopted(context.store)));
-  return [assessCredentials(survey, hostname()), ...(await readProofs(context.store, modules))];
 }

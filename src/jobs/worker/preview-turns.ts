@@ -1,10 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { RefusedError } from '../../core/errors.ts';
+import { joinReasons } from '../../core/text.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
+import { notPassing, sentenceOfChecks, requireHealthy } from '../../modules/contract/findings.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { hostsOfStep, isAlways, isChange, isMeasurement, type Step } from '../../modules/contract/plan.ts';
-import { portsIn, roleServing } from '../../modules/contract/services.ts';
+import { hostsOfStep, isAlways, isChange, isMeasurement, type Step, isScript } from '../../modules/contract/plan.ts';
+import { roleServing } from '../../modules/contract/services.ts';
 import { readManagement } from '../store/managed-modules.ts';
 import type { Holder } from '../locks/locks.ts';
 import type { Change, EventBody, Problem, Remark, TurnDecision } from '../run/events.ts';
@@ -13,39 +15,35 @@ import {
   hashPreview,
   isHandover,
   isUnreplicated,
-  joinReasons,
   sortProblems,
   toProblem,
   unapprovedChanges,
   type Preview,
 } from '../run/preview.ts';
-import type { RunState } from '../run/state.ts';
 import { listPeers, listTurns, type Turn } from '../run/turns.ts';
-import { askChecks, collectFacts, createChecker, notPassing, sentenceOfChecks } from '../steps/checks.ts';
-import { previewAtHetzner } from '../steps/hetzner.ts';
-import { getModule, HOSTS_AT_ONCE, type WorkerContext } from '../steps/worker-context.ts';
+import { askChecks } from '../steps/checks.ts';
+import { getModule, HOSTS_AT_ONCE, type WorkerContext, type ReadJob } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { openLog } from '../store/run-log.ts';
-import { previewScript, type PreviewJob } from './preview-script.ts';
+import { openReadJob, previewStep } from './preview-step.ts';
 import { previewUnreplicated } from './preview-unreplicated.ts';
-import { requireHealthy } from './restart-guard.ts';
 
-/** How long a turn waits for its clusters, ms: a replica lags, or a pod starts, for a moment after the previous host. */
+/** How long a turn waits for its clusters, ms. Right after the previous host, a replica may lag or a pod may still start. */
 const SETTLING_MS = 30_000;
-const ASK_AGAIN_MS = 2_000;
+const POLL_MS = 2_000;
 
 /** What a host's turn would do now. */
 interface TurnPreview {
   changes: Change[];
-  /** The steps that it needs. */
+  /** The steps that the host needs. */
   steps: Step[];
   remarks: Remark[];
   unmeasured: Problem[];
-  /** Why it can't start. */
+  /** Why the turn can't start. */
   problem: Problem | undefined;
 }
 
-/** The modules as they behave now, and those of them that KeyBuzz has deployed or adopted on this host. */
+/** Returns all modules as they behave now. `managed` are the modules on the turn's host that KeyBuzz has deployed or adopted. */
 async function readModules(
   { modules, store }: WorkerContext,
   turn: Turn,
@@ -58,33 +56,30 @@ async function readModules(
   return { all, managed };
 }
 
-/** What the host needs, in the words of `onlyFor`. A host that interrupts a cluster's service leaves all of its clusters. */
-function listNeeds(
-  { modules, inventory }: WorkerContext,
-  turn: Turn,
-  changes: readonly Change[],
-  facts: Record<string, string>,
-): string[] {
-  const interrupted = { host: turn.host, ports: portsIn(facts.interrupts) };
+/** Returns what the host needs, in the words of `onlyFor`. A host that interrupts one cluster leaves all of its clusters. */
+function listNeeds({ modules, inventory }: WorkerContext, { host, changes, facts }: Preview): string[] {
+  const interrupted = { host, ports: facts.interrupts ?? [] };
   const isLeaving = modules.some((module) => roleServing(module, inventory, interrupted) !== undefined);
   return [
     ...(changes.some(({ kind }) => kind === 'update') ? ['packages'] : []),
     ...(changes.some(({ kind, detail }) => kind === 'service' && detail === 'restart') ? ['restart'] : []),
-    ...('reboots' in facts ? ['restart', 'reboot'] : []),
+    ...(facts.reboots ? ['restart', 'reboot'] : []),
     ...(isLeaving ? modules.map(({ name }) => name) : []),
   ];
 }
 
-/** Why the host's clusters can't spare it; undefined: they can. */
-async function askClusters(
-  { context, check }: PreviewJob,
+/** Returns why the host's clusters can't spare it, or undefined if they can. */
+async function findRefusal(
+  { context, inspector }: ReadJob,
   turn: Turn,
   managed: readonly Module[],
   steps: readonly Step[],
 ): Promise<Problem | undefined> {
   try {
     await Promise.all(
-      managed.filter(({ leave }) => leave).map(async (module) => requireHealthy(module, await check(module))),
+      managed
+        .filter(({ leave }) => leave)
+        .map(async (module) => requireHealthy(module, await inspector.runChecks(module))),
     );
   } catch (error) {
     if (error instanceof RefusedError) return { ...toProblem(turn.survey, turn.host, error), reason: error.message };
@@ -92,42 +87,32 @@ async function askClusters(
   }
   for (const step of steps) {
     if (step.kind !== 'checks' || !isRequirement(step)) continue;
-    const failing = notPassing((await check(getModule(context, step.of ?? ''))).results, step.must);
+    const failing = notPassing((await inspector.runChecks(getModule(context, step.of ?? ''))).results, step.must);
     const fix = `Type \`status ${step.of}\` to see what is wrong.`;
     if (failing.length > 0) return { host: turn.host, step: step.id, reason: sentenceOfChecks(failing), fix };
   }
   return undefined;
 }
 
-/** Previews those of the steps whose changes neither the survey shows nor the step that they undo. */
-function previewSteps(job: PreviewJob, steps: readonly Step[]): Promise<Preview[]> {
-  const previews = steps
-    .filter((step) => isChange(step) && !isAlways(step))
-    .flatMap((step) =>
-      hostsOfStep(step).flatMap((host) => {
-        if (step.kind === 'hetzner') return previewAtHetzner(job.context, job.state, { step, host }, job.signal);
-        return step.kind === 'script' && step.getsApproved !== true ? previewScript(job, { step, host }) : [];
-      }),
-    );
-  return Promise.all(previews);
+/** Previews change steps. Clean-up steps are skipped, and so are the steps whose changes the survey has shown already. */
+function previewSteps(job: ReadJob, steps: readonly Step[]): Promise<Preview[]> {
+  const due = steps.filter((step) => isChange(step) && !isAlways(step) && !(isScript(step) && step.getsApproved));
+  return Promise.all(due.flatMap((step) => hostsOfStep(step).map((host) => previewStep(job, step, host))));
 }
 
-/** The load balancers that a host returns to, after an earlier run has taken it out. Of others than ours, we can't know. */
-async function previewReturns(job: PreviewJob, steps: readonly Step[]): Promise<Preview[]> {
-  const step = steps.find((one) => one.kind === 'hetzner' && isAlways(one));
-  if (step?.kind !== 'hetzner' || (await readManagement(job.context.store, step.onlyFor ?? '')) === 'unmanaged')
-    return [];
-  const work = step.work.map((one) => (one.do === 'rejoin' ? { ...one, do: 'restore' as const } : one));
-  return previewSteps(job, [{ ...step, work, always: false }]);
+/** Previews the clean-up that an earlier run has left undone, such as the host's return to its load balancers. */
+function previewLeftOvers(job: ReadJob, steps: readonly Step[]): Promise<Preview[]> {
+  const previewOn = (step: Step) => hostsOfStep(step).map((host) => previewStep(job, step, host, 'previewLeftOver'));
+  return Promise.all(steps.filter(isAlways).flatMap(previewOn));
 }
 
-async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
+async function previewTurn(job: ReadJob, turn: Turn): Promise<TurnPreview> {
   const { host, run } = turn;
   const step = run.plan.steps.find(({ id }) => id === turn.survey);
-  if (step?.kind !== 'script') throw new Error(`The turn of ${host} has no survey`);
-  const survey = await previewScript(job, { step, host });
-  const remarks = survey.lines.flatMap((line) => (line.kind === 'check' ? [{ host, text: line.text }] : []));
-  const needs = listNeeds(job.context, turn, survey.changes, collectFacts(survey.lines));
+  if (step === undefined) throw new Error(`The turn of ${host} has no survey`);
+  const survey = await previewStep(job, step, host);
+  const remarks = survey.remarks.map((text) => ({ host, text }));
+  const needs = listNeeds(job.context, survey);
   const nothing = { changes: [], steps: [], remarks, unmeasured: [], problem: survey.problems[0] };
   if (nothing.problem !== undefined || survey.changes.length + needs.length === 0) return nothing;
 
@@ -136,10 +121,10 @@ async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
   const isStillOut = survey.changes.some(({ kind }) => kind === 'rejoin');
   const needed = run.plan.steps
     .filter((one) => one.onlyFor === undefined || needs.includes(one.onlyFor) || (isStillOut && isAlways(one)))
-    // Nobody has allowed test writes to any other module.
+    // Nobody has allowed test writes to an unmanaged module.
     .filter((one) => !isMeasurement(one) || isManaged(one.of));
   const [refusal, previews] = await Promise.all([
-    askClusters(job, turn, managed, needed),
+    findRefusal(job, turn, managed, needed),
     previewSteps(
       job,
       needed.filter((one) => !isMeasurement(one)),
@@ -148,19 +133,19 @@ async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
   const problem = refusal ?? sortProblems(previews)[0] ?? previews.find(({ leftOut }) => leftOut)?.leftOut;
   if (problem !== undefined) return { ...nothing, problem };
 
-  const leaving = needed.filter(({ id }) => previews.some(({ leaves }) => leaves?.step === id));
+  const leaving = needed.filter(({ id }) => previews.some((one) => one.step === id && one.facts.leaves));
   const steps = needed
     .filter((one) => !isMeasurement(one) || leaving.some(({ id }) => id === one.measures))
-    // The nodes of an unmanaged module may never have been installed, unless this one has a cluster to leave.
+    // An unmanaged module may never have been installed. It is only checked if this host has really left its cluster.
     .filter((one) => !('without' in one) || isManaged(one.of) || leaving.some(({ onlyFor }) => onlyFor === one.of));
   const probes = await previewSteps(job, steps.filter(isMeasurement));
-  const returns = isStillOut ? await previewReturns(job, steps) : [];
+  const returns = isStillOut ? await previewLeftOvers(job, steps) : [];
   const all = [survey, ...previews, ...returns, ...probes.filter(({ problems }) => problems.length === 0)];
   const changes = [...all.flatMap((preview) => preview.changes), ...(await previewUnreplicated(job, previews))];
   return { ...nothing, changes, steps, unmeasured: sortProblems(probes) };
 }
 
-/** The locks of people and of paused runs. A run that waited for one would hold up all other clusters in its queues. */
+/** Returns the locks of people and of paused runs. A rolling run that waited for such a lock would hold up all other clusters. */
 async function listLastingLocks({ locks, store }: WorkerContext): Promise<Holder[]> {
   const lasting = [];
   for (const holder of await locks.list()) {
@@ -170,10 +155,10 @@ async function listLastingLocks({ locks, store }: WorkerContext): Promise<Holder
 }
 
 /**
- * Previews all turns of a rolling run; hosts with a problem are left out. Each change is listed under the host whose turn it is
- * part of. Throws like `takePreview`.
+ * Previews all turns of a rolling run, and leaves out the hosts that have a problem. Each change is listed under the host whose
+ * turn it is part of. Throws ExternalError if our own Redis doesn't answer.
  */
-export async function previewRolling(job: PreviewJob): Promise<EventBody> {
+export async function previewRolling(job: ReadJob): Promise<EventBody> {
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const holders = await listLastingLocks(job.context);
   const previews = await queue.addAll(
@@ -201,9 +186,9 @@ export async function previewRolling(job: PreviewJob): Promise<EventBody> {
   };
 }
 
-/** The results that the host's checks are compared with afterwards: for clusters, those by which they could spare it. */
+/** Returns the check results with which the host is compared after its turn. A cluster's are the results that allowed the turn. */
 async function takeBaselines(
-  { context, check, signal }: PreviewJob,
+  { context, inspector, signal }: ReadJob,
   turn: Turn,
   ids: readonly string[],
 ): Promise<EventBody[]> {
@@ -213,7 +198,7 @@ async function takeBaselines(
     const module = getModule({ ...context, modules: all }, step.of ?? '');
     const { results, hosts } = await (step.hosts
       ? askChecks(context, { module, hosts: step.hosts }, signal)
-      : check(module));
+      : inspector.runChecks(module));
     return [{ type: 'checks.answered', step: step.id, results, hosts }];
   });
   return (await Promise.all(events)).flat();
@@ -229,13 +214,11 @@ function refuseUnplanned(turn: Turn, changes: readonly Change[]): Pick<Problem, 
   };
 }
 
-/** Previews a host again when its turn has come, and returns the events that say what happens to it. Throws like `takePreview`. */
-export async function decideTurn(
-  context: WorkerContext,
-  state: RunState,
-  host: string,
-  signal: AbortSignal,
-): Promise<EventBody[]> {
+/**
+ * Previews a host again when its turn has come, and returns the events that say what happens to the host. Throws ExternalError if
+ * our own Redis doesn't answer.
+ */
+export async function decideTurn({ context, state, signal }: ReadJob, host: string): Promise<EventBody[]> {
   const turns = listTurns(state);
   const turn = turns.find((one) => one.host === host);
   if (turn === undefined) throw new Error(`Run ${state.runId} has no turn for ${host}`);
@@ -248,7 +231,8 @@ export async function decideTurn(
   const baselineIds = planned.flatMap((step) => (step.kind === 'checks' ? (step.asBefore ?? []) : []));
 
   for (;;) {
-    const job = { context, state, check: createChecker(context, signal), signal };
+    // Each round has an inspector of its own, so that it runs the checks again.
+    const job = await openReadJob(context, state, signal);
     const [preview, baselines] = await Promise.all([previewTurn(job, turn), takeBaselines(job, turn, baselineIds)]);
     signal.throwIfAborted();
     const { changes, steps, unmeasured } = preview;
@@ -260,11 +244,11 @@ export async function decideTurn(
         fix: `${freeze.fix} Then type \`resume ${state.runId}\`.`,
       });
     }
-    // Counted from the first answer, so that a single check that times out doesn't leave a host out.
-    deadlineMs ??= performance.now() + (maySettle ? SETTLING_MS : ASK_AGAIN_MS);
+    // The time counts from the first result, so that a single check that times out doesn't leave a host out.
+    deadlineMs ??= performance.now() + (maySettle ? SETTLING_MS : POLL_MS);
     const problem = preview.problem ?? refuseUnplanned(turn, changes);
     if (problem !== undefined && performance.now() < deadlineMs) {
-      await delay(ASK_AGAIN_MS, undefined, { signal });
+      await delay(POLL_MS, undefined, { signal });
       continue;
     }
     if (problem !== undefined) return decided({ is: 'left-out', reason: problem.reason, fix: problem.fix });

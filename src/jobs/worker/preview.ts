@@ -1,123 +1,109 @@
 import PQueue from 'p-queue';
-import type { NamedRepair } from '../../modules/contract/checks.ts';
+import type { Choices } from '../../modules/contract/facts.ts';
 import {
   BOT_ITSELF,
+  hostsOfStep,
   isChange,
   isMeasurement,
+  isRollback,
   isRolling,
-  listModules,
-  type HetznerStep,
-  type ScriptStep,
+  isScript,
   moduleOfStep,
   stageOfStep,
-  hostsOfStep,
+  type Step,
 } from '../../modules/contract/plan.ts';
+import { chooseHosts } from '../run/choose-hosts.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
+import { leaveOutStages } from '../run/left-out.ts';
+import { findLeftOut, hasTouched, type NextAction } from '../run/next-action.ts';
 import { currentStage, isUnapprovedProposal } from '../run/preconditions.ts';
 import { hashPreview, sortProblems, toProblem, unapprovedChanges, type Preview } from '../run/preview.ts';
-import { chooseHosts } from '../run/choose-hosts.ts';
-import { leaveOutStages } from '../run/left-out.ts';
-import { findLeftOut, type NextAction } from '../run/next-action.ts';
+import { plannedSteps } from '../run/results.ts';
 import type { RunState } from '../run/state.ts';
-import { createChecker } from '../steps/checks.ts';
-import { previewAtHetzner } from '../steps/hetzner.ts';
-import { previewLocal, type LocalStep } from '../steps/local-action.ts';
-import { HOSTS_AT_ONCE, type WorkerContext, getModule } from '../steps/worker-context.ts';
-import { readAdopted } from '../store/adopted.ts';
-import { readManagement } from '../store/managed-modules.ts';
-import { isRedisFailure } from '../store/redis.ts';
-import { previewRelease } from './preview-release.ts';
-import { guardRepair, isPartOf } from './repair-guard.ts';
-import { previewScript, type PreviewJob } from './preview-script.ts';
+import { HOSTS_AT_ONCE, getModule, type ReadJob } from '../steps/worker-context.ts';
+import { isPartOf, previewRepair } from './preview-repair.ts';
+import { previewStep } from './preview-step.ts';
 import { previewRolling } from './preview-turns.ts';
 import { previewUnreplicated } from './preview-unreplicated.ts';
 
 const DIFFS_MAX = 60;
 
-/** Every change step with each host that it is not done on. */
-function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalStep; host: string }[] {
-  return state.plan.steps.filter(isChange).flatMap((step) => {
-    if (step.kind === 'checks' || step.kind === 'failover-history' || step.kind === 'git') return [];
-    const progress = state.steps.find(({ id }) => id === step.id);
-    if (progress?.status === 'ok' || findLeftOut(state, step.id) !== undefined) return [];
-    const done = progress?.hosts.filter((host) => host.status === 'ok') ?? [];
-    return hostsOfStep(step)
-      .filter((host) => !done.some((finished) => finished.host === host))
-      .map((host) => ({ step, host }));
+/** Returns each step that still has a change to make, with the hosts on which it is not done. Rollbacks are never previewed. */
+function listRemaining(state: RunState): { step: Step; hosts: string[] }[] {
+  return plannedSteps(state).flatMap(({ step, progress }) => {
+    const isOver = progress.status === 'ok' || findLeftOut(state, step.id) !== undefined;
+    if (isOver || !isChange(step) || isRollback(step)) return [];
+    const done = progress.hosts.filter(({ status }) => status === 'ok').map(({ host }) => host);
+    return { step, hosts: hostsOfStep(step).filter((host) => !done.includes(host)) };
   });
 }
 
-/** Previews the measurements of the steps that take a node out. Leaves out those that have a problem or would void the approval. */
-async function previewMeasurements(job: PreviewJob, others: readonly Preview[]): Promise<Preview[]> {
-  const { context, state } = job;
-  const previews = remaining(state).map(async ({ step, host }): Promise<Preview[]> => {
-    if (!isMeasurement(step) || !others.some(({ leaves }) => leaves?.step === step.measures)) return [];
-    // Nobody has allowed test writes to a service that was neither deployed nor adopted.
-    const module = step.of ?? moduleOfStep(state.plan, step.id);
-    if ((await readManagement(context.store, module)) === 'unmanaged') return [];
-    const preview = await previewScript(job, { step, host });
-    const { approval } = state;
-    const isUnapproved =
-      approval?.decision === 'approved' && unapprovedChanges(preview.changes, approval.changes).length > 0;
+/**
+ * Previews a step with the order `any` on the first host that can do it. If no host can, it returns the previews of all hosts.
+ * The host of the run's earlier preview is tried first, so that the approval still holds.
+ */
+async function previewOnAnyHost(job: ReadJob, step: Step, hosts: readonly string[]): Promise<Preview[]> {
+  const earlier = job.state.preview?.changes.find((change) => change.step === step.id)?.host ?? [];
+  const failures = [];
+  for (const host of new Set([earlier, hosts].flat())) {
+    const preview = await previewStep(job, step, host);
+    if (preview.isConclusive) return [preview];
+    failures.push(preview);
+  }
+  return failures;
+}
+
+/**
+ * Previews the measurements of the steps that take a node out. A measurement is left out if it has a problem, or if it would
+ * void the approval.
+ */
+async function previewMeasurements(job: ReadJob, others: readonly Preview[]): Promise<Preview[]> {
+  const { state, inspector } = job;
+  const approved = state.approval?.decision === 'approved' ? state.approval.changes : undefined;
+  const previewOn = async (step: Step, host: string): Promise<Preview> => {
+    const preview = await previewStep(job, step, host);
+    const isUnapproved = approved !== undefined && unapprovedChanges(preview.changes, approved).length > 0;
     const unapproved = { host, step: step.id, reason: 'The approved plan had no test writes.', fix: '' };
     const leftOut = preview.problems[0] ?? (isUnapproved ? unapproved : undefined);
-    return [leftOut === undefined ? preview : { ...preview, changes: [], diffs: [], problems: [], leftOut }];
+    return leftOut === undefined ? preview : { ...preview, changes: [], diffs: [], problems: [], leftOut };
+  };
+  const previews = listRemaining(state).map(async ({ step, hosts }) => {
+    if (!isMeasurement(step) || !others.some((one) => one.step === step.measures && one.facts.leaves)) return [];
+    // Nobody has allowed test writes to a service that was neither deployed nor adopted.
+    if ((await inspector.readManagement(step.of ?? moduleOfStep(state.plan, step.id))) === 'unmanaged') return [];
+    return Promise.all(hosts.map((host) => previewOn(step, host)));
   });
   return (await Promise.all(previews)).flat();
 }
 
-/** The previous preview's changes for unfinished steps of the other stages. */
-function previousChanges(state: RunState, stage: string | undefined): Change[] {
+/** Returns the changes of the previous preview for the unfinished steps of all other stages. */
+function listPreviousChanges(state: RunState, stage: string | undefined): Change[] {
   if (stage === undefined || state.preview === undefined) return [];
   const isPending = (step: string) =>
     stageOfStep(state.plan, step)?.id !== stage && state.steps.some(({ id, status }) => id === step && status !== 'ok');
   return state.preview.changes.filter(({ step }) => isPending(step));
 }
 
-/** Names of the modules that the run installs something of, and may therefore generate credentials for. */
-async function installedBy({ store }: WorkerContext, { plan }: RunState): Promise<string[]> {
-  if (plan.isInstallation !== true) return [];
-  const adopted = await readAdopted(store);
-  return listModules(plan).filter((name) => !adopted.includes(name));
-}
-
-async function saveCredentials(context: WorkerContext, modules: readonly string[]): Promise<Problem[]> {
+async function saveCredentials({ context, installs }: ReadJob): Promise<Problem[]> {
   try {
-    for (const name of modules) await context.credentials.save(name, getModule(context, name).credentials, 'generated');
+    for (const name of installs)
+      await context.credentials.save(name, getModule(context, name).credentials, 'generated');
     return [];
   } catch (error) {
     return [toProblem('', BOT_ITSELF, error)];
   }
 }
 
-/** The repair that a run carries out, if it is one, and what forbids it. */
-async function previewRepair(
-  context: WorkerContext,
-  state: RunState,
-  signal: AbortSignal,
-): Promise<{ repair: NamedRepair | undefined; refusals: Problem[] }> {
-  if (state.plan.repairTarget === undefined) return { repair: undefined, refusals: [] };
-  try {
-    return { repair: await guardRepair(context, state, signal), refusals: [] };
-  } catch (error) {
-    signal.throwIfAborted();
-    if (isRedisFailure(error)) throw error;
-    return { repair: state.preview?.repair, refusals: [toProblem('', BOT_ITSELF, error)] };
-  }
-}
-
 /**
- * Runs the remaining scripts in check mode on their remaining hosts; nothing changes. With `stage` only that stage's
- * steps are previewed, and the others keep their previous result. Never throws for a host: its error becomes a problem
- * of the preview. Throws ExternalError when our own Redis does not answer.
+ * Previews the remaining steps on their remaining hosts, and changes nothing. With `stage`, only the steps of that stage are
+ * previewed, and the other steps keep their previous result. The error of a host becomes a problem of the preview. Throws
+ * ExternalError if our own Redis doesn't answer.
  */
 export async function takePreview(
-  context: WorkerContext,
-  state: RunState,
+  job: ReadJob,
   { locked, stage }: Extract<NextAction, { do: 'preview' }>,
-  signal: AbortSignal,
 ): Promise<EventBody> {
-  const job = { context, state, check: createChecker(context, signal), signal };
+  const { state } = job;
   if (isRolling(state.plan)) return previewRolling(job);
   const takenFor = stage ?? currentStage(state)?.id;
   const taken = {
@@ -126,46 +112,43 @@ export async function takePreview(
     locked,
     ...(takenFor !== undefined && { stage: takenFor }),
   } as const;
-  if (state.plan.app !== undefined) {
-    const preview = await previewRelease(job);
-    signal.throwIfAborted();
-    return { ...taken, hash: hashPreview(preview.changes), ...preview };
+  // Once a run that can roll back has begun, the hosts no longer show what to go back to. So the run keeps its preview.
+  if (state.preview !== undefined && hasTouched(state) && state.plan.steps.some(isRollback)) {
+    const { at: _, ...kept } = state.preview;
+    return { ...kept, ...taken, problems: [] };
   }
+
+  const { repair, refusals } = await previewRepair(job);
+  const isDue = (step: Step) =>
+    refusals.length === 0 &&
+    !isMeasurement(step) &&
+    (stage === undefined || stageOfStep(state.plan, step.id)?.id === stage);
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
-  const { repair, refusals } = await previewRepair(context, state, signal);
-  const pending = remaining(state)
-    .filter(({ step, host }) => refusals.length === 0 && isPartOf(repair, step, host))
-    .filter(
-      ({ step }) => !isMeasurement(step) && (stage === undefined || stageOfStep(state.plan, step.id)?.id === stage),
-    );
-  const installed = await installedBy(context, state);
-  const candidates = await Promise.all(
-    pending.map(({ step, host }) =>
-      queue.add(() =>
-        step.kind === 'script'
-          ? previewScript(job, { step, host, isNew: installed.includes(moduleOfStep(state.plan, step.id)) })
-          : step.kind === 'hetzner'
-            ? previewAtHetzner(context, state, { step, host }, signal)
-            : previewLocal(context, state, { step, host }, signal),
-      ),
-    ),
-  );
+  const previewing = listRemaining(state)
+    .filter(({ step }) => isDue(step))
+    .map(({ step, hosts }) => {
+      if (isScript(step) && step.order === 'any') return previewOnAnyHost(job, step, hosts);
+      const needed = hosts.filter((host) => isPartOf(repair, step, host));
+      return queue.addAll(needed.map((host) => () => previewStep(job, step, host)));
+    });
+  const candidates = (await Promise.all(previewing)).flat();
   const chosen = chooseHosts(candidates);
   const [measurements, unreplicated] = await Promise.all([
     previewMeasurements(job, candidates),
     previewUnreplicated(job, chosen),
   ]);
   // Previews that we aborted ourselves say nothing about their hosts.
-  signal.throwIfAborted();
+  job.signal.throwIfAborted();
+
   const previews = [...chosen, ...measurements];
   const { changes, problems, leftOut } = leaveOutStages(state, {
-    changes: [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes), ...unreplicated],
+    changes: [...listPreviousChanges(state, stage), ...previews.flatMap((one) => one.changes), ...unreplicated],
     problems: [...refusals, ...sortProblems(previews)],
     leftOut: previews.flatMap((preview) => preview.leftOut ?? []),
   });
   // Only now is it certain that no host runs the service with other credentials.
   if (problems.length === 0 && !state.previewOnly && !isUnapprovedProposal(state)) {
-    problems.push(...(await saveCredentials(context, installed)));
+    problems.push(...(await saveCredentials(job)));
   }
   return {
     ...taken,
@@ -173,7 +156,7 @@ export async function takePreview(
     changes,
     diffs: previews.flatMap((preview) => preview.diffs).slice(0, DIFFS_MAX),
     problems,
-    ...(leftOut.length === 0 ? {} : { leftOut }),
-    ...(repair && { repair }),
+    ...(leftOut.length > 0 && { leftOut }),
+    ...previews.reduce<Choices>((all, { choices }) => ({ ...all, ...choices }), repair ? { repair } : {}),
   };
 }

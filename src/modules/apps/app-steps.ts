@@ -1,6 +1,6 @@
 import type { Inventory } from '../../inventory/index.ts';
 import { APPS_MODULE } from '../contract/apps.ts';
-import type { Step } from '../contract/plan.ts';
+import { type Step, GIT, type ScriptStep } from '../contract/plan.ts';
 import { findSite } from '../shared/roles.ts';
 import { expandTask, type ScriptTask } from '../shared/steps.ts';
 import { ROLES } from './constants.ts';
@@ -22,7 +22,7 @@ export interface ReleaseRequest {
 /** More than release.py allows for Argo CD or Flux and for the rollout together. */
 const ROLLOUT_SECONDS = 3600;
 
-function onAnyMaster(inventory: Inventory, { typed, namespace }: AppTarget, task: Omit<ScriptTask, 'on'>): Step {
+function onAnyMaster(inventory: Inventory, { typed, namespace }: AppTarget, task: Omit<ScriptTask, 'on'>): ScriptStep {
   const { masters, workers, platform } = findSite(APPS_MODULE, ROLES, inventory);
   const ENTRY_POINTS = [
     ...workers.map(({ privateIp }) => privateIp),
@@ -44,9 +44,8 @@ export function readStep(inventory: Inventory, app: AppTarget, verb: keyof typeo
   return onAnyMaster(inventory, app, { ...READS[verb], mode: 'read', risk: 'none', timeoutSeconds: 60 });
 }
 
-/** The steps that jobs/run/release.ts names. Throws ConfigError when the inventory has no cluster. */
+/** Returns the steps of a release, rollback or restart. Throws ConfigError when the inventory has no cluster. */
 export function releaseSteps(inventory: Inventory, app: AppTarget, request: ReleaseRequest): Step[] {
-  const ROLLBACK = { always: true, isRollback: true };
   const rollout = onAnyMaster(inventory, app, {
     id: 'rollout',
     title: 'Roll out and watch the new pods',
@@ -61,14 +60,30 @@ export function releaseSteps(inventory: Inventory, app: AppTarget, request: Rele
     title: 'Roll back after a failure',
     script: 'recover-app.sh',
     inputs: { RELEASE: 'null', IS_REVERTED: 'no' },
-    ...ROLLBACK,
+    always: true,
+    undoes: rollout.id,
     timeoutSeconds: ROLLOUT_SECONDS,
   });
-  if (request.verb === 'restart' || inventory.platform.git === undefined) return [rollout, recover];
+  const kind = 'rollout';
+  if (request.verb === 'restart' || inventory.platform.git === undefined) {
+    return [
+      { ...rollout, kind },
+      { ...recover, kind },
+    ];
+  }
+  const inGit = { kind: 'git' as const, risk: 'disruptive' as const, places: [GIT], targets: [] };
   return [
-    { kind: 'git', id: 'commit', title: 'Commit the new image', risk: 'disruptive' },
-    rollout,
-    { kind: 'git', id: 'revert', title: 'Revert the commit after a failure', risk: 'disruptive', ...ROLLBACK },
-    recover,
+    { ...inGit, id: 'commit', title: 'Commit the new image' },
+    { ...rollout, kind },
+    // The app is rolled back even if Git can't be.
+    {
+      ...inGit,
+      id: 'revert',
+      title: 'Revert the commit after a failure',
+      always: true,
+      undoes: 'commit',
+      mayFail: true,
+    },
+    { ...recover, kind },
   ];
 }

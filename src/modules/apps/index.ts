@@ -137,6 +137,8 @@ export function createApps(requires: readonly string[]): Module {
     checks: ALL_CHECKS,
     monitoring: { listsApps: true },
     read: readState,
+    readsGit: true,
+    listNames: (results) => results.flatMap(({ apps = [] }) => apps.map(({ name }) => name)),
     service: {
       facts: [
         { label: 'Rollouts', check: 'rollouts', counts: 'complete' },

@@ -1,8 +1,9 @@
 import * as z from 'zod';
 import { withoutFullStop } from '../../core/text.ts';
 import type { Platform } from '../../inventory/index.ts';
-import { AppSummary, GIT, ManifestImage, Pod, readExcerpts } from '../contract/apps.ts';
+import { AppSummary, ManifestImage, Pod, readExcerpts } from '../contract/apps.ts';
 import type { HostAnswer } from '../contract/checks.ts';
+import { GIT } from '../contract/plan.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type Report } from '../shared/facts.ts';
 import type { Site } from '../shared/roles.ts';
 import type { App } from './manifests.ts';

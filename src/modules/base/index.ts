@@ -7,6 +7,7 @@ import { checksStep, type ScriptTask } from '../shared/steps.ts';
 import { splitIntoBatches } from './batches.ts';
 import { CHECKS } from './checks.ts';
 import { hostInputs } from './inputs.ts';
+import { findLockoutFacts, refuseLockout } from './sshd-trial.ts';
 import { readFleet } from './state.ts';
 
 /** Seconds after which a host reverts an unconfirmed change of sshd and firewall. */
@@ -79,6 +80,8 @@ export function createBase(
     checks: CHECKS,
     monitoring: { lacksSettingsAtFirst: true, diskCheck: 'disk' },
     read: readFleet,
+    addFacts: findLockoutFacts,
+    guard: refuseLockout,
     checklist: [
       { section: 'base', title: 'Base system on all hosts' },
       {

@@ -7,9 +7,6 @@ export const APPS_MODULE = 'apps';
 /** Where the apps of platform.yaml run. */
 export const OWN_NAMESPACE = 'keybuzz';
 
-/** Takes the place of a host's name for the repository `apps.git` of platform.yaml. */
-export const GIT = 'git';
-
 /** A Deployment, StatefulSet, DaemonSet or CronJob. */
 export const AppSummary = z.object({
   name: z.string(),
@@ -127,9 +124,6 @@ export function splitName(app: string): { namespace: string | undefined; name: s
   const [name = '', namespace] = app.split('/').reverse();
   return { namespace, name };
 }
-
-/** Whether the fact with this key is part of a log. */
-export const isExcerpt = (key: string): boolean => /^log\.\d/.test(key);
 
 /** The logs among a script's facts: see `report_excerpts` in logs.py. */
 export function readExcerpts(facts: Readonly<Record<string, string>>): { title: string; text: string }[] {

@@ -214,6 +214,13 @@ export interface HostAnswer {
   reason: string;
 }
 
+/** The results of a module's checks, and whether each of its hosts could be checked. */
+export interface CheckReport {
+  results: CheckResult[];
+  /** Only a host that responds, but doesn't let us log in, has a `fix`. */
+  hosts: (Pick<HostAnswer, 'host' | 'outcome' | 'reason'> & { fix?: string | undefined })[];
+}
+
 /** IDs of the checks that must pass before this. */
 export function listGating(checks: readonly CheckSpec[], gate: Gate): string[] {
   return checks.filter(({ gates }) => gates?.includes(gate)).map(({ id }) => id);

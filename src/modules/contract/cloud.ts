@@ -126,3 +126,12 @@ export function getPlace(work: CloudWork): string {
 export function isLifeCycle(work: CloudWork): boolean {
   return work.do === 'leave' || work.do === 'rejoin';
 }
+
+/**
+ * Returns the fields of a step that does this work. Nobody needs permission for what merely follows from work on a host,
+ * which is the host's DNS records and its place in a load balancer.
+ */
+export function placeWork(work: CloudWork[]): { work: CloudWork[]; places: string[]; targets: string[] } {
+  const targets = work.filter((one) => one.do !== 'records' && !isLifeCycle(one));
+  return { work, places: work.map(getPlace), targets: targets.map(getPlace) };
+}

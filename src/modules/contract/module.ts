@@ -1,9 +1,10 @@
+import * as z from 'zod';
 import { ConfigError } from '../../core/errors.ts';
 import type { Host, Inventory, Platform, Selector } from '../../inventory/index.ts';
 import type { BackupSource } from './backups.ts';
-import type { CheckResult, CheckSpec, HostAnswer, NamedRepair } from './checks.ts';
+import type { CheckResult, CheckSpec, HostAnswer, NamedRepair, CheckReport } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
-import type { HostWork, Step } from './plan.ts';
+import type { HostWork, Step, Inputs } from './plan.ts';
 
 /** A status script to run on one host, for `assess`. */
 export interface Probe extends HostWork {
@@ -147,6 +148,38 @@ export interface Monitoring {
   isBackground?: true;
 }
 
+/** Says whether KeyBuzz has deployed a module, has adopted it, or has done neither. */
+export const Management = z.enum(['deployed', 'adopted', 'unmanaged']);
+export type Management = z.infer<typeof Management>;
+
+/** What a module may ask the worker to find out. Nothing in it changes a host. */
+export interface Inspector {
+  inventory: Inventory;
+  /** Runs a module's checks. `unmounted` names the hosts on which a volume with the module's data is missing. */
+  runChecks(module: Module): Promise<CheckReport & { unmounted: string[] }>;
+  readManagement(module: string): Promise<Management>;
+  /**
+   * Logs in to a second sshd, which the script starts on the host. Returns why the login failed, or undefined if it
+   * worked. Throws HostError if the script itself fails.
+   */
+  tryLogin(host: string, script: string, inputs: Inputs): Promise<string | undefined>;
+}
+
+/** What a script has reported on one host, and the inputs that it got. */
+export interface ScriptReport extends HostWork {
+  facts: Readonly<Record<string, string>>;
+}
+
+/** A script's report in check mode, and what the plan says about the script's step. */
+export interface ScriptPreview extends ScriptReport {
+  /** The name of the module whose stage the step is in. */
+  module: string;
+  /** The name of another module whose primary the step would move, as it does before a reboot. */
+  handsOver: string | undefined;
+  /** True if the plan takes its one host down, as a reboot does. */
+  isReboot: boolean;
+}
+
 /** A module as the engine sees it: data and pure functions. `defineModule` and `defineCluster` make one. */
 export interface Module {
   name: string;
@@ -180,6 +213,8 @@ export interface Module {
    * base/status-service.sh. Left out when the module installs no service on hosts.
    */
   traces?: readonly string[];
+  /** The script that looks for the traces on a host, and reports the fact `installed`. */
+  tracesProbe?: Omit<Probe, 'host'>;
   /** What the module `backup` backs up for it. */
   backups?: (inventory: Inventory) => BackupSource[];
   /** `deploy all` leaves it out: it can only be planned once the other modules run. */
@@ -203,6 +238,17 @@ export interface Module {
   cloud?(inventory: Inventory): DesiredCloud;
   /** Returns exactly one result per check, in the order of `checks`; `unknown` when hosts didn't answer. */
   assess(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[];
+  /**
+   * Judges the preview of a script, and throws RefusedError if the change would harm the module. The worker calls the guard
+   * of every module, because the plan of one module can disturb the nodes of another. `module` is this module.
+   */
+  guard: (module: Module, preview: ScriptPreview, inspector: Inspector) => Promise<void>;
+  /** Returns facts that only the worker can find out. They are added to the facts of a status script before `assess`. */
+  addFacts?: (report: ScriptReport, inspector: Inspector) => Promise<Record<string, string>>;
+  /** If set, `assess` also gets the images that the repository `apps.git` names, as the fact `images` of the host `git`. */
+  readsGit?: true;
+  /** Returns the names that people may type for the things that the checks have found, such as `shop/api`. */
+  listNames?: (results: readonly CheckResult[]) => string[];
   /**
    * The repair to run, with the reason if its safety rule forbids it now; undefined: there is none. `wanted` is a repair, a
    * typed target, or empty for the first repair that a check names.

@@ -1,14 +1,13 @@
 import * as z from 'zod';
-import { GIT } from './apps.ts';
-import { CloudWork, getPlace, isLifeCycle } from './cloud.ts';
 import { LeftOutModule, Membership } from './coverage.ts';
+import { addPlaces } from './steps-of-1.0.ts';
 
-/** What a step may break, from nothing to data. Order matters, see `riskAtLeast`. */
+/** What a step may break, from nothing to data. The order matters: see `riskAtLeast`. */
 export const RISKS = ['none', 'safe', 'disruptive', 'destructive'] as const;
 export const Risk = z.enum(RISKS);
 export type Risk = z.infer<typeof Risk>;
 
-/** A script's shell variables by name: each a text or an array. Never secrets: a script names those in its header. */
+/** A script's shell variables by name. Each is a text or an array. Secrets are never inputs: a script names them in its header. */
 export const Inputs = z.record(z.string(), z.union([z.string(), z.array(z.string()).readonly()]));
 export type Inputs = z.infer<typeof Inputs>;
 
@@ -16,174 +15,142 @@ export type Inputs = z.infer<typeof Inputs>;
 export const HostWork = z.object({ host: z.string(), inputs: Inputs });
 export type HostWork = z.infer<typeof HostWork>;
 
-const stepBase = {
-  /** Unique in its plan, stable over versions: names the directory on the host. `[a-z0-9-]+`. */
+/** The fields that every step has. A kind of step that only checks something extends this schema. */
+export const StepBase = z.object({
+  /** The ID is unique in its plan and stable over versions. It names the step's directory on the host. */
   id: z.string().regex(/^[a-z0-9-]{1,40}$/),
-  /** A command, shown to people: "Install Redis and Sentinel". At most 45 characters, no full stop. */
+  /** A command that people see, such as "Install Redis and Sentinel". It has at most 45 characters and no full stop. */
   title: z.string(),
   risk: Risk,
-  /** What users of the service notice, for disruptive and destructive steps: "HAProxy reloads". */
+  /** What users of the service notice during a disruptive or destructive step: "HAProxy reloads". */
   effect: z.string().optional(),
   /**
-   * In a host's turn it is skipped unless the host needs this: `packages`, a `restart` of services, a `reboot`, or to leave the
-   * module of this name.
+   * In a rolling run, the step is skipped unless its host has this need: `packages`, a `restart` of services, a `reboot`, or
+   * the name of a module that the host must leave.
    */
   onlyFor: z.string().optional(),
-};
+});
 
-/** A script on some hosts. `change` runs detached on the host and survives the worker; `read` runs on an SSH channel. */
-export const ScriptStep = z.object({
-  ...stepBase,
+/** The fields of every step that works host by host. The engine schedules a step by these fields, never by its kind. */
+const WorkBase = StepBase.extend({
+  /**
+   * Marks a clean-up step. It also runs after an earlier step has failed, had an unknown outcome or was cancelled, before the
+   * run releases its locks. It must be harmless when there is nothing to clean up.
+   */
+  always: z.boolean().optional(),
+  /** Makes a clean-up step the rollback of the step with this ID. A rollback only runs if the run has missed its goal. */
+  undoes: z.string().optional(),
+  /** If the step fails, the run reports the failure and goes on. */
+  mayFail: z.boolean().optional(),
+  /**
+   * The step skips hosts for which the approved preview shows no change, so no other host can become its target meanwhile.
+   * If hosts report the fact `rank`, the preview shows only one of them: see `chooseHosts`.
+   */
+  onlyChanged: z.boolean().optional(),
+});
+
+/** A kind of step with which the worker itself changes something, without a script, extends this schema. */
+export const LocalStepBase = WorkBase.extend({
+  /** Where the step works. A place is a host, a load balancer, a DNS zone, `BOT_ITSELF` or `GIT`. */
+  places: z.array(z.string()),
+  /** The places for which a person needs permission in policy.yaml. */
+  targets: z.array(z.string()),
+});
+
+/** A script on some hosts. A `change` runs detached on the host and survives the worker. A `read` runs on an SSH channel. */
+export const ScriptStep = WorkBase.extend({
   kind: z.literal('script'),
   mode: z.enum(['read', 'change']),
-  /** Path below src/modules: `redis/deploy-server.sh`. */
+  /** The script's path below src/modules, such as `redis/deploy-server.sh`. */
   script: z.string(),
-  /** SHA-256 (hex) of the assembled script text, so that the plan's hash covers what will run. The planner adds it. */
+  /** The SHA-256 (hex) of the assembled script, so that the plan's hash covers what will run. The planner adds it. */
   scriptHash: z.string(),
   /**
-   * `first-then-rest`: the first host as a trial, then the others together. `one-by-one`: for members of a quorum. `any`: only
-   * the first host that is reachable and doesn't exit with 75.
+   * `first-then-rest` uses the first host as a trial, and then runs on the others together. `one-by-one` is for the nodes of a
+   * quorum. `any` runs only on the first host that is reachable and doesn't exit with 75.
    */
   order: z.enum(['together', 'one-by-one', 'first-then-rest', 'any']),
   work: z.array(HostWork),
-  /** For a step in the plan of another module: whose credentials it gets, ours or imported. They are empty if there are none. */
+  /** The module whose credentials the script gets, if the step is in another module's plan. Missing credentials are empty. */
   of: z.string().optional(),
-  /** It gets secrets that are derived for this name, and of no use elsewhere: see `deriveSecret`. */
+  /** The script gets secrets that are derived for this name, and that are of no use elsewhere: see `deriveSecret`. */
   secretScope: z.string().optional(),
   timeoutSeconds: z.number().int().positive(),
-  /**
-   * Clean-up: also runs when an earlier step failed, its outcome is unknown, or the run was cancelled, before the run
-   * releases its locks. It must be harmless when there is nothing to clean up.
-   */
-  always: z.boolean().optional(),
-  /** Clean-up that only runs when the release of an app has failed: see jobs/run/release.ts. */
-  isRollback: z.boolean().optional(),
-  /** A `read` that waits for something: it is repeated over new connections until it succeeds, for up to `timeoutSeconds`. */
+  /** Marks a `read` that waits for something. It is repeated over new connections until it succeeds, for up to `timeoutSeconds`. */
   isRepeated: z.boolean().optional(),
   /** What to do when the host is unreachable, if there is better advice than the usual. */
   unreachableFix: z.string().optional(),
-  /** It prints logs of services or apps: all known credentials are redacted, and its output is only kept for a day. */
+  /** The script prints logs of services or apps. All known credentials are redacted, and the output is only kept for a day. */
   redactsAll: z.boolean().optional(),
-  /**
-   * Skip hosts for which the approved preview shows no change, so that no other host can become the target meanwhile. Of
-   * hosts that report the fact `rank`, the preview shows only one: see `chooseHosts`.
-   */
-  onlyChanged: z.boolean().optional(),
-  /** In a host's turn it gets the input APPROVED: `<kind> <target> <detail>` of each change that it may make. */
+  /** In a rolling run, the script gets the input APPROVED, which lists `<kind> <target> <detail>` of each change that it may make. */
   getsApproved: z.boolean().optional(),
-  /** Earlier steps find out what it has to do, so the rest is previewed again before it; new changes need a new approval. */
+  /** Earlier steps find out what this step has to do. So the run is previewed again before it, and new changes need a new approval. */
   isPlannedAgain: z.boolean().optional(),
-  /** It is only previewed if the worker chooses this repair; with `isOnTarget`, only on the host that needs it. */
+  /** The step is only previewed if the worker chooses this repair. With `isOnTarget`, it is only previewed on the host that needs it. */
   repair: z.object({ name: z.string(), isOnTarget: z.boolean() }).optional(),
   /**
-   * ID of a step that takes a node out, whose outage this one helps to measure. The steps of a measurement only run if that
-   * step's preview reports the fact `leaves`, and the run goes on when they fail: they must not hold up a repair.
+   * The ID of a step that takes a node out, and whose outage this step helps to measure. A measurement only runs if the preview
+   * of that step reports the fact `leaves`. The run goes on if a measurement fails, because it must not hold up a repair.
    */
   measures: z.string().optional(),
   /**
-   * Before the next host starts, every check that passed before this step must pass again within this many seconds
-   * (0: no such gate). `unknown` does not pass.
+   * Before the next host starts, every check that passed before this step must pass again within this many seconds. An unknown
+   * result doesn't pass. With 0, the step has no such gate.
    */
   gateSeconds: z.number().int().nonnegative(),
   /**
-   * For changes that could lock us out. After the step's script, this one must succeed on the host over a new connection;
-   * the host reverts changes that are not confirmed like this. It gets no inputs.
+   * A second script for changes that could lock us out. It gets no inputs, and must succeed over a new connection after the
+   * step's own script. Otherwise the host reverts the changes.
    */
   confirm: z
     .object({
       script: z.string(),
       scriptHash: z.string(),
-      /** How long to try to reach the host: longer than the host waits before it reverts the changes. */
+      /** How long the worker tries to reach the host. This is longer than the host waits before it reverts the changes. */
       timeoutSeconds: z.number().int().positive(),
     })
     .optional(),
 });
 export type ScriptStep = z.infer<typeof ScriptStep>;
 
-/** Run the module's checks until those in `must` pass or the deadline is over (0: run them once). */
-export const ChecksStep = z.object({
-  ...stepBase,
+/** Runs a module's checks until those in `must` pass, or until the deadline is over. With a deadline of 0, they run once. */
+export const ChecksStep = StepBase.extend({
   kind: z.literal('checks'),
-  /** Check IDs; empty: nothing has to pass, the answers are the result (status). */
+  /** The IDs of the checks that must pass. It is empty for `status`, where the results themselves are the answer. */
   must: z.array(z.string()),
   deadlineSeconds: z.number().int().nonnegative(),
-  /** It also waits for the other checks, but passes without them: a paused run would block the repair of the next fault. */
+  /** The step also waits for the other checks, but passes without them. A paused run would block the repair of the next fault. */
   awaitsAll: z.boolean().optional(),
-  /** The module whose checks run; default: the step's own. */
+  /** The module whose checks run. Defaults to the module of the step's stage. */
   of: z.string().optional(),
-  /** Names of the only hosts to check; default: all of the module. */
+  /** The names of the hosts to check. Defaults to all hosts of the module. */
   hosts: z.array(z.string()).optional(),
-  /** ID of an earlier step with the same checks: those that passed then must pass again. */
+  /** The ID of an earlier step with the same checks. The checks that passed in that step must pass again. */
   asBefore: z.string().optional(),
-  /** A host that is about to stop. It must not be the primary, and the module's other hosts must be up. */
-  without: z.string().optional(),
-  /** Runs before its stage is previewed. When it fails and nothing was changed yet, the run is refused. */
+  /** Marks preflight checks, which run before their stage is previewed. If they fail before any change, the run is refused. */
   isRequirement: z.boolean().optional(),
-  /** The settings of an adopted module count in full. Otherwise they only warn in a plan that changes something. */
+  /** The settings of an adopted module must pass, too. Otherwise they only warn in a plan that changes something. */
   isStrict: z.boolean().optional(),
 });
 export type ChecksStep = z.infer<typeof ChecksStep>;
 
-/** Fetch the hosts' SSH keys and write them to known_hosts; the preview shows the fingerprints to approve. */
-export const EnrollStep = z.object({
-  ...stepBase,
-  kind: z.literal('enroll'),
-  hosts: z.array(z.string()),
-  /** Keep every pinned key, and leave out hosts that are unreachable. */
-  onlyNew: z.boolean(),
-});
-export type EnrollStep = z.infer<typeof EnrollStep>;
-
-/** Take a lock away from its holder, whom the preview names; a run must acquire its locks again before it continues. */
-export const ForceUnlockStep = z.object({
-  ...stepBase,
-  kind: z.literal('force-unlock'),
-  lock: z.string(),
-  /** The only run that may lose it, since the plan has the scopes of that one. Left out: none. */
-  run: z.string().optional(),
-});
-export type ForceUnlockStep = z.infer<typeof ForceUnlockStep>;
-
-/** Import a module's credentials and mark it as adopted; with `isUndo`, remove the mark. */
-export const AdoptStep = z.object({ ...stepBase, kind: z.literal('adopt'), module: z.string(), isUndo: z.boolean() });
-export type AdoptStep = z.infer<typeof AdoptStep>;
-
-/** Commit the image of a release to Git; as its clean-up, the previous one. */
-export const GitStep = ScriptStep.pick({ always: true, isRollback: true }).extend({
-  ...stepBase,
-  kind: z.literal('git'),
-});
-export type GitStep = z.infer<typeof GitStep>;
-
-/** Report what only the worker knows: the credentials files, and the last successful failover of each primary. */
-const FailoverHistoryStep = z.object({ ...stepBase, kind: z.literal('failover-history') });
-
 /**
- * Changes that the worker makes through Hetzner's API, each to a load balancer, zone or server in the place of a host. It
- * applies the difference between desired and current state, but only what the approved preview showed.
+ * The type of each kind of step. The engine knows only these two kinds. The file of every other kind adds its own line by
+ * declaration merging, and the compiler then demands the kind's line in modules/step-kinds.ts.
  */
-export const HetznerStep = z.object({
-  ...stepBase,
-  kind: z.literal('hetzner'),
-  work: z.array(CloudWork),
-  /** How long a load balancer may go without progress towards its desired state. */
-  timeoutSeconds: z.number().int().positive(),
-  /** Clean-up, as for a script. */
-  always: z.boolean().optional(),
-});
-export type HetznerStep = z.infer<typeof HetznerStep>;
+export interface StepsByKind {
+  script: ScriptStep;
+  checks: ChecksStep;
+}
 
-export const Step = z.discriminatedUnion('kind', [
-  ScriptStep,
-  ChecksStep,
-  EnrollStep,
-  ForceUnlockStep,
-  AdoptStep,
-  GitStep,
-  FailoverHistoryStep,
-  HetznerStep,
-]);
-export type Step = z.infer<typeof Step>;
+export type Step = StepsByKind[keyof StepsByKind];
+
+/** Any other kind of step. The worker checks the step against the schema of its kind before it does anything with it. */
+const OtherStep = StepBase.extend({ kind: z.string().regex(/^(?!script$|checks$)/) })
+  .loose()
+  .transform((step) => addPlaces(step) as Step);
+
+const StoredStep = z.union([ScriptStep, ChecksStep, OtherStep]);
 
 /** Where a host's stage stands in a rolling plan: see jobs/run/rolling.ts. */
 const Turn = z.object({
@@ -233,7 +200,7 @@ export const Plan = z.object({
   subject: z.string(),
   /** Module name; empty for commands that belong to none (enroll). */
   module: z.string(),
-  steps: z.array(Step),
+  steps: z.array(StoredStep),
   /** Names of the locks the run takes before its first change: the cluster and shared parts, sorted. */
   locks: z.array(z.string()),
   /** In order; every step belongs to one. Left out: the whole plan is one stage, see `listStages`. */
@@ -270,6 +237,9 @@ export type Plan = z.infer<typeof Plan>;
 
 /** Takes the place of a host's name for changes in the bot's own Redis. */
 export const BOT_ITSELF = 'keybuzz';
+
+/** Takes the place of a host's name for the repository `apps.git` of platform.yaml. */
+export const GIT = 'git';
 
 /** The stages of a plan in order; a plan for one module has one stage. */
 export function listStages(plan: Plan): readonly Stage[] {
@@ -317,6 +287,16 @@ export function isAlways(step: Step | undefined): boolean {
   return step !== undefined && 'always' in step && step.always === true;
 }
 
+/** True for a step that runs a script on hosts, also if its kind adds something to the kind `script`. */
+export function isScript(step: Step): step is Extract<Step, { script: string }> {
+  return 'script' in step;
+}
+
+/** True for a clean-up step that rolls another step back. */
+export function isRollback(step: Step | undefined): step is Step & { undoes: string } {
+  return step !== undefined && 'undoes' in step && step.undoes !== undefined;
+}
+
 /** True for a step that only measures another one. */
 export function isMeasurement(step: Step): step is ScriptStep & { measures: string } {
   return step.kind === 'script' && step.measures !== undefined;
@@ -346,9 +326,9 @@ export function highestRisk(steps: readonly Pick<Step, 'risk'>[]): Risk {
   return steps.reduce<Risk>((worst, step) => (riskAtLeast(step.risk, worst) ? step.risk : worst), 'none');
 }
 
-/** True for a step that changes something: only plans with such a step have a preview, an approval and locks. */
+/** True for a step that changes something. Only a plan with such a step has a preview, an approval and locks. */
 export function isChange(step: Step): boolean {
-  return step.kind === 'script' ? step.mode === 'change' : step.kind !== 'checks' && step.kind !== 'failover-history';
+  return isScript(step) ? step.mode === 'change' : 'places' in step;
 }
 
 /** True also for a step without a preview that does more than read, such as a test write. */
@@ -356,37 +336,21 @@ export function hasEffect(step: Step): boolean {
   return isChange(step) || step.risk !== 'none';
 }
 
-/** The hosts a step names; a checks step learns its hosts from the answers. */
+/** Returns the places where a step works. A step that only checks has none: it learns its hosts from the results. */
 export function hostsOfStep(step: Step): string[] {
-  switch (step.kind) {
-    case 'script':
-      return step.work.map((work) => work.host);
-    case 'hetzner':
-      return step.work.map(getPlace);
-    case 'enroll':
-      return step.hosts;
-    case 'force-unlock':
-    case 'adopt':
-      return [BOT_ITSELF];
-    case 'git':
-      return [GIT];
-    case 'checks':
-    case 'failover-history':
-      return [];
-  }
+  if (isScript(step)) return step.work.map(({ host }) => host);
+  return 'places' in step ? step.places : [];
 }
 
-/** What a person needs permission for. Not what follows from work on a host: its DNS records, its place in a load balancer. */
+/** Returns the places for which a person needs permission to run a step. */
 export function targetsOfStep(step: Step): string[] {
-  if (step.kind === 'adopt' || step.kind === 'git') return [];
-  if (step.kind !== 'hetzner') return hostsOfStep(step);
-  return step.work.filter((work) => work.do !== 'records' && !isLifeCycle(work)).map(getPlace);
+  return 'targets' in step ? step.targets : hostsOfStep(step);
 }
 
 /** What a stage does to its own module, on the hosts that its steps name. */
 export function scopeOfStage(plan: Plan, stage: Stage): Scope {
   const steps = stepsOfStage(plan, stage);
-  const hosts = [...new Set(steps.flatMap(targetsOfStep))].filter((host) => host !== BOT_ITSELF);
+  const hosts = [...new Set(steps.flatMap(targetsOfStep))];
   return { verb: plan.verb, module: stage.module, hosts, risk: highestRisk(steps) };
 }
 

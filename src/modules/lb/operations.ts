@@ -1,9 +1,9 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { CloudWork } from '../contract/cloud.ts';
 import type { Restarted } from '../contract/module.ts';
-import type { HetznerStep, Step } from '../contract/plan.ts';
+import type { Step } from '../contract/plan.ts';
 import { dnsRecordsStep } from '../shared/dns-records.ts';
-import { checksStep } from '../shared/steps.ts';
+import { checksStep, hetznerStep } from '../shared/steps.ts';
 import { listBalancersOf, listDesiredBalancers, hostsInDns } from './balancers.ts';
 import { DEPLOYED, SERVING } from './checks.ts';
 
@@ -12,10 +12,6 @@ const HEALTHY_SECONDS = 180;
 
 /** How long the change of a load balancer may go without progress. */
 const NO_PROGRESS_SECONDS = 300;
-
-function hetznerStep(step: Pick<HetznerStep, 'id' | 'title' | 'risk' | 'work'> & Partial<HetznerStep>): HetznerStep {
-  return { kind: 'hetzner', timeoutSeconds: NO_PROGRESS_SECONDS, ...step };
-}
 
 /** Brings the load balancers and DNS records to their desired state. With `prune` it also removes what isn't ours. */
 export function deploySteps(inventory: Inventory, prune: boolean): Step[] {
@@ -29,6 +25,7 @@ export function deploySteps(inventory: Inventory, prune: boolean): Step[] {
         ? 'Ports and targets that KeyBuzz does not manage are removed'
         : 'Connections may drop where a target or address changes',
       work,
+      timeoutSeconds: NO_PROGRESS_SECONDS,
     }),
     dnsRecordsStep(hostsInDns(inventory), inventory.platform),
     checksStep('verify', 'Wait until all targets are healthy', DEPLOYED, HEALTHY_SECONDS),
@@ -52,6 +49,7 @@ export function failoverSteps(inventory: Inventory): Step[] {
       risk: 'disruptive',
       effect: 'Connections through one HAProxy and one ProxySQL drop',
       work: work('drain'),
+      timeoutSeconds: NO_PROGRESS_SECONDS,
     }),
     checksStep('alone', 'Test all ports without these targets', ['requests'], 30),
     hetznerStep({
@@ -76,7 +74,7 @@ export function lifeCycleSteps(how: 'leave' | 'rejoin', inventory: Inventory, { 
   if (work.length === 0 || service !== undefined) return [];
   const details =
     how === 'leave'
-      ? { title: 'Leave the load balancer' }
+      ? { title: 'Leave the load balancer', timeoutSeconds: NO_PROGRESS_SECONDS }
       : { title: 'Rejoin the load balancer', timeoutSeconds: HEALTHY_SECONDS, always: true };
-  return [hetznerStep({ id: `${how}-lb`, risk: 'disruptive', work, ...details })];
+  return [hetznerStep({ id: `${how}-lb`, risk: 'disruptive', work, onlyChanged: true, ...details })];
 }

@@ -2,9 +2,10 @@ import { select, type Host, type Inventory } from '../../inventory/index.ts';
 import { importsCredentials } from '../contract/adopted.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
-import type { Inputs, Step } from '../contract/plan.ts';
+import { type Inputs, type Step, BOT_ITSELF } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
 import { assessClusterPorts, CLUSTER_PORTS, listClusterPortProbes } from './cluster-ports.ts';
+import { guardNodes } from './guards/index.ts';
 import { hasClusterPorts } from './ports.ts';
 import { chooseRepair, listRepairTasks, withSafeRepair, type Repair } from './repairs.ts';
 import { findSite, listMembers, withAnySize, type Site } from './roles.ts';
@@ -18,6 +19,7 @@ type Derived =
   | 'hosts'
   | 'probes'
   | 'outsideProbes'
+  | 'tracesProbe'
   | 'checks'
   | 'assess'
   | 'operations'
@@ -26,7 +28,7 @@ type Derived =
   | 'rejoin'
   | 'catchUp'
   | 'chooseRepair';
-type Defaulted = 'requires' | 'locks' | 'credentials';
+type Defaulted = 'requires' | 'locks' | 'credentials' | 'guard';
 
 /** A module as its author writes it. Its functions get the hosts of its roles, and the platform. */
 export interface Definition<R extends string, State>
@@ -73,7 +75,8 @@ function adoptionSteps(module: Module, ports: Adoption['ports'], isUndo: boolean
       { name, inputs: { ACTION: isUndo ? 'undo' : 'adopt' } },
     );
     const services = portsByHost.size === 0 ? [] : [onHosts];
-    const record = { kind: 'adopt', id: 'adopt', risk: 'disruptive', module: name, isUndo } as const;
+    const where = { places: [BOT_ITSELF], targets: [] };
+    const record = { kind: 'adopt' as const, id: 'adopt', risk: 'disruptive' as const, ...where, module: name, isUndo };
     if (isUndo) {
       const effect = 'No service changes now, but deploy can change them later';
       return [...services, { ...record, title: 'Forget the adoption', effect }];
@@ -129,6 +132,13 @@ export function defineModule<State, R extends string = never>(definition: Defini
     locks: [name],
     credentials: [],
     ...data,
+    async guard(...given) {
+      await definition.guard?.(...given);
+      await guardNodes(...given);
+    },
+    ...(data.traces && {
+      tracesProbe: { script: 'base/status-service.sh', inputs: { TRACES: data.traces }, timeoutSeconds: 20 },
+    }),
     operations: Object.fromEntries(
       Object.entries(operations).map(([command, tasks]) => [command, expand(tasks, roles)]),
     ),

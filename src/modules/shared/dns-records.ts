@@ -1,6 +1,7 @@
 import type { Host, Platform } from '../../inventory/index.ts';
+import type { HetznerStep } from '../../jobs/kinds/hetzner.ts';
 import type { DesiredRecord } from '../contract/cloud.ts';
-import type { HetznerStep } from '../contract/plan.ts';
+import { hetznerStep } from './steps.ts';
 
 /** Short, so that clients soon notice a new address. */
 const TTL_SECONDS = 300;
@@ -29,12 +30,11 @@ export function listDnsRecords(nodes: readonly Host[], { domain }: Platform): De
 
 /** Writes MinIO's records if the zone is in the worker's project. MinIO can't start without them; `lb` checks them. */
 export function dnsRecordsStep(nodes: readonly Host[], platform: Platform): HetznerStep {
-  return {
-    kind: 'hetzner',
+  return hetznerStep({
     id: 'dns-records',
     risk: 'safe',
     timeoutSeconds: NO_PROGRESS_SECONDS,
     title: 'Create the DNS records of MinIO',
     work: [{ do: 'records', zone: platform.domain, records: listDnsRecords(nodes, platform) }],
-  };
+  });
 }

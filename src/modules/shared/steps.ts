@@ -1,5 +1,7 @@
 import type { Host } from '../../inventory/index.ts';
-import type { ChecksStep, HetznerStep, Inputs, ScriptStep, Step } from '../contract/plan.ts';
+import type { HetznerStep } from '../../jobs/kinds/hetzner.ts';
+import { placeWork } from '../contract/cloud.ts';
+import type { ChecksStep, Inputs, ScriptStep, Step } from '../contract/plan.ts';
 
 /** Reports a host's boot, to whatever reboots it or powers it off. */
 export const BOOT_SCRIPT = { script: 'base/boot-id.sh', scriptHash: '' };
@@ -54,6 +56,8 @@ export function expandScript(
 }
 
 /** The step of a task. Its script has no hash yet: see `withScriptHashes`. */
+export function expandTask(task: ScriptTask, owner: Owner): ScriptStep;
+export function expandTask(task: Task, owner: Owner): Step;
 export function expandTask(task: Task, owner: Owner): Step {
   if ('kind' in task) return task;
   const { on, inputs = {}, ...step } = task;
@@ -74,10 +78,14 @@ export function checksStep(id: string, title: string, must: readonly string[], d
   return { kind: 'checks', id, title, risk: 'none', must: [...must], deadlineSeconds };
 }
 
+/** Returns a step that works through Hetzner's API. Its places follow from its work. */
+export function hetznerStep(step: Omit<HetznerStep, 'kind' | 'places' | 'targets'>): HetznerStep {
+  return { kind: 'hetzner', ...step, ...placeWork(step.work) };
+}
+
 /** Turns off the host of a lost primary. It is done once these ports are closed. The planner adds what else the host is part of. */
 export function fenceStep(module: string, { name, privateIp }: Host, ports: number[]): HetznerStep {
-  return {
-    kind: 'hetzner',
+  return hetznerStep({
     id: 'fence',
     title: 'Power off the lost primary',
     risk: 'destructive',
@@ -93,7 +101,7 @@ export function fenceStep(module: string, { name, privateIp }: Host, ports: numb
       },
     ],
     timeoutSeconds: 300,
-  };
+  });
 }
 
 /** What a deploy has put on a host. shared/scripts/remove.sh takes it off. */

@@ -1,5 +1,5 @@
 import type { HostState, RunState } from '../../jobs/run/state.ts';
-import { isExcerpt } from '../../modules/contract/apps.ts';
+import { isExcerpt } from '../../modules/contract/facts.ts';
 import { parseLine, type ProtocolLine } from '../../ssh/protocol/lines.ts';
 
 function describeLine(line: ProtocolLine): string {

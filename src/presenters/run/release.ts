@@ -1,8 +1,9 @@
 import { capitalise, count, formatDuration, listNames } from '../../core/text.ts';
+import { readFacts } from '../../jobs/run/choose-hosts.ts';
 import { hasTouched, isBad } from '../../jobs/run/next-action.ts';
-import { findStep, isReleased, readFacts } from '../../jobs/run/release.ts';
+import { hasReachedGoal } from '../../jobs/run/rollback.ts';
 import { measured } from '../../jobs/run/results.ts';
-import type { RunState } from '../../jobs/run/state.ts';
+import { type RunState, findStep } from '../../jobs/run/state.ts';
 import { nameVersion, Outcome, readExcerpts, splitImage, type Release } from '../../modules/contract/apps.ts';
 import type { Action } from '../message/actions.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
@@ -182,7 +183,7 @@ function releaseResult(state: RunView, style: RolloutStyle): Message | undefined
   const release = state.preview?.release;
   if (release === undefined) return undefined;
   if (hasTouched(state) && state.preview?.changes.length !== 0)
-    return (isReleased(state) ? releasedMessage : failedMessage)(state, release, style);
+    return (hasReachedGoal(state) ? releasedMessage : failedMessage)(state, release, style);
   if (state.ending?.ending !== 'ok') return undefined;
   const title = say`${bold('Nothing to change')}: ${release.app} already runs the image of ${nameVersion(release.to)}`;
   return { mark: 'healthy', title };

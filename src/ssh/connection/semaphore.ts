@@ -9,10 +9,10 @@ export function createSemaphore(max: number): Semaphore {
   const waiting = new Set<() => void>();
 
   const createRelease = (): (() => void) => {
-    let isReleased = false;
+    let hasReachedGoal = false;
     return () => {
-      if (isReleased) return;
-      isReleased = true;
+      if (hasReachedGoal) return;
+      hasReachedGoal = true;
       taken -= 1;
       const [next] = waiting;
       next?.();

@@ -11,6 +11,7 @@ import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { startAdvancing } from '../../../src/jobs/worker/worker.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Plan, Step } from '../../../src/modules/contract/plan.ts';
+import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import type { SshPool } from '../../../src/ssh/index.ts';
 import { stub } from '../../helpers/stub.ts';
 
@@ -47,6 +48,7 @@ const noop: Module = {
   checks: [],
   hosts: () => [],
   probes: () => [],
+  guard: () => Promise.resolve(),
   assess: () => [],
 };
 
@@ -120,6 +122,7 @@ export function openNoopEngine(
         hosts: stub<WorkerContext['inventory']['hosts']>([host]),
       },
       modules: [noop],
+      stepKinds: STEP_KINDS,
       assemble: () => NOOP_SCRIPT,
       credentials: {
         load: () => Promise.resolve(new Map()),

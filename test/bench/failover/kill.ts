@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { loadInventory } from '../../../src/inventory/index.ts';
-import { notPassing } from '../../../src/jobs/steps/checks.ts';
+import { notPassing } from '../../../src/modules/contract/findings.ts';
 import type { ChecksStep, ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
 import { findModule } from '../../../src/modules/index.ts';
 import type { LiveDeployment } from '../../fleet/deployment.ts';

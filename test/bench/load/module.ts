@@ -34,6 +34,7 @@ export const load: Module = {
       inputs: {},
       timeoutSeconds: 30,
     })),
+  guard: () => Promise.resolve(),
   assess: (_inventory, answers) => {
     const silent = answers.filter(({ outcome }) => outcome !== 'ok').map(({ host }) => host);
     const answer = silent.length === 0 ? 'pass' : 'unknown';

@@ -2,6 +2,7 @@ import { serveCommands } from '../../../src/cli/serve-commands.ts';
 import { loadWorkerConfig } from '../../../src/config/index.ts';
 import { createRedact } from '../../../src/core/secret.ts';
 import { getSshPort } from '../../../src/inventory/index.ts';
+import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import { startMonitoringWorker } from '../../../src/monitoring/worker.ts';
 import { openLog, runProcess, secretsIn } from '../../../src/process/lifecycle.ts';
 import { assembleLoad, load } from './module.ts';
@@ -23,6 +24,7 @@ const code = await runProcess({
       leaseMs,
       sweepMs,
       modules: [load],
+      stepKinds: STEP_KINDS,
       assemble: assembleLoad,
       ssh: {
         keyFile: ssh.key.kind === 'file' ? ssh.key.file : undefined,

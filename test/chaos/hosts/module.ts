@@ -41,6 +41,7 @@ export const chaos: Module = {
   ],
   hosts: (inventory) => inventory.hosts.filter(({ name }) => SPREAD_HOSTS.includes(name)),
   probes: () => SPREAD_HOSTS.map((host) => ({ host, script: 'chaos/status.sh', inputs: {}, timeoutSeconds: 10 })),
+  guard: () => Promise.resolve(),
   assess: (_inventory, answers) => {
     const unreachable = answers.filter(({ outcome }) => outcome !== 'ok').map(({ host }) => host);
     const answer = unreachable.length === 0 ? 'pass' : 'unknown';

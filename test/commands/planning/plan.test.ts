@@ -75,7 +75,7 @@ describe('planRequest', () => {
 
   it('plans enroll as one disruptive step that belongs to no module', () => {
     const { plan } = planEnroll('redis-01', sources);
-    expect(plan.steps).toEqual([expect.objectContaining({ kind: 'enroll', hosts: ['redis-01'], risk: 'disruptive' })]);
+    expect(plan.steps).toEqual([expect.objectContaining({ kind: 'enroll', places: ['redis-01'], risk: 'disruptive' })]);
     expect([plan.module, plan.locks]).toEqual(['', ['known-hosts']]);
     expect(findRequests(plan)).toEqual([{ verb: 'enroll', module: '', targets: ['redis-01'] }]);
   });

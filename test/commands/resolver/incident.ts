@@ -131,7 +131,7 @@ function execute(engine: MonitoredEngine, text: string, login: string): Promise<
  * started mabif-hivob. Each text is typed into this same state.
  */
 export async function openIncident(): Promise<(text: string, login?: string) => Promise<Outcome>> {
-  const engine = { ...fakeEngine(), nowMs: () => Date.UTC(2026, 0), knownApps: () => Promise.resolve(APPS) };
+  const engine = { ...fakeEngine(), nowMs: () => Date.UTC(2026, 0), knownNames: () => Promise.resolve(APPS) };
   await execute(engine, 'deploy minio', 'anne');
   engine.requestApproval('lusab-babad');
   await execute(engine, 'deploy rabbitmq', 'anne');

@@ -20,7 +20,7 @@ const APPS = ['shop/api', 'dev/api', 'dev/mailer', 'shop/redis', 'shop/redis-01'
 
 /** The run that a command starts. */
 async function start(text: string, userId = 'U0OLGA') {
-  const engine = { ...fakeEngine(), knownApps: () => Promise.resolve(APPS) };
+  const engine = { ...fakeEngine(), knownNames: () => Promise.resolve(APPS) };
   const policy = () => parsePolicy(POLICY, 'policy.yaml', known);
   const execute = createExecute({ engine, inventory, policy, modules: MODULES, hashScript });
   await execute(text, { identity: { via: 'slack', userId, teamId: 'T0' }, channel: 'C0', interaction: 'one' });

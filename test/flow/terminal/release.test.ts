@@ -6,7 +6,7 @@ import { createExecute, POLICY_VERBS, viewRun } from '../../../src/commands/inde
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { findApprovers } from '../../../src/commands/visibility.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
-import { findStep } from '../../../src/jobs/run/release.ts';
+import { findStep } from '../../../src/jobs/run/state.ts';
 import { nameVersion } from '../../../src/modules/contract/apps.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';

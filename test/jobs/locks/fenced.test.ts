@@ -7,6 +7,7 @@ import { loadInventory } from '../../../src/inventory/index.ts';
 import { openEngine, type Closer, type RunState } from '../../../src/jobs/index.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
+import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import { createSshPool, loadKnownHosts, startDetached } from '../../../src/ssh/index.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
@@ -47,6 +48,7 @@ describe('a worker', () => {
       ...common,
       inventory: loadInventory(site.inventoryFile),
       modules: MODULES,
+      stepKinds: STEP_KINDS,
       assemble: assembleScript,
       ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
       knownHostsFile: site.knownHostsFile,

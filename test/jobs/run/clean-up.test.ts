@@ -40,7 +40,7 @@ describe('a plan with clean-up steps', () => {
     const run = killing();
     run.finish('kill', 'redis-01', 'ok');
     heal(run, 'ok');
-    expect(run.settle()).toMatchObject({ do: 'ask-checks' });
+    expect(run.settle()).toMatchObject({ do: 'run-checks' });
     expect(run.state.steps[0]?.hosts.map((host) => host.attempt)).toEqual([1, 0]);
   });
 
@@ -64,7 +64,7 @@ describe('a plan with clean-up steps', () => {
     expect([run.state.status, run.state.fences.length]).toEqual(['paused', 1]);
     run.append({ type: 'resume.requested', person: OLGA, interaction: 'i' });
     run.preview([]);
-    expect(run.settle()).toMatchObject({ do: 'ask-checks' });
+    expect(run.settle()).toMatchObject({ do: 'run-checks' });
   });
 
   it('cleans up before a cancel releases the locks', () => {

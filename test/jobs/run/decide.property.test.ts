@@ -16,7 +16,7 @@ function play(run: RunSimulator, { outcome, person }: Chance, started: string[])
   if (next.do === 'preview') run.preview();
   if (next.do === 'acquire-locks') run.lock();
   if (next.do === 'release-locks') run.append({ type: 'locks.released' });
-  if (next.do === 'ask-checks') run.answerChecks(outcome === 'ok' ? 'pass' : 'fail');
+  if (next.do === 'run-checks') run.answerChecks(outcome === 'ok' ? 'pass' : 'fail');
   if (next.do === 'wait' && run.state.status === 'waiting-approval') run.approve(person < 5 ? OLGA : ANDRE);
   if (next.do === 'wait' && run.state.status === 'paused') {
     run.append({ type: person < 3 ? 'abandon.requested' : 'resume.requested', person: OLGA, interaction: 'i' });

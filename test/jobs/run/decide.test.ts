@@ -86,7 +86,7 @@ describe('preconditions', () => {
   it('needs no approval and no lock when nothing would change', () => {
     const run = deploy();
     run.preview([]);
-    expect(run.settle()).toEqual({ do: 'ask-checks', step: 'checks' });
+    expect(run.settle()).toEqual({ do: 'run-checks', step: 'checks' });
     run.answerChecks('pass');
     run.settle();
     expect(run.state.ending).toMatchObject({ ending: 'ok', reason: 'Nothing to change.' });

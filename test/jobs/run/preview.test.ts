@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
+import { joinReasons } from '../../../src/core/text.ts';
 import type { Change } from '../../../src/jobs/run/events.ts';
 import {
   joinFixes,
   hashPreview,
   nameHost,
-  joinReasons,
   sortProblems,
   removedPackages,
   unapprovedChanges,

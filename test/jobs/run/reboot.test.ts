@@ -16,7 +16,7 @@ function drive(run: RunSimulator, unknown: string[] = []): string[] {
     if (next.do === 'preview') run.preview(run.state.attempt === 1 ? [{ ...CHANGE, step: 'reboot' }] : []);
     else if (next.do === 'acquire-locks') run.lock();
     else if (next.do === 'release-locks') run.append({ type: 'locks.released' });
-    else if (next.do === 'ask-checks') run.answerChecks('pass');
+    else if (next.do === 'run-checks') run.answerChecks('pass');
     else if (next.do === 'work') {
       worked.push(next.step);
       for (const host of next.hosts) {

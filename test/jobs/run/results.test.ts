@@ -82,7 +82,15 @@ describe('answers with the same reason', () => {
 describe('a plan with clean-up steps', () => {
   it('may have them at Hetzner as well as in scripts', () => {
     const target = { id: 'return', title: 'Return to the load balancer', risk: 'safe' as const };
-    const step = { ...target, kind: 'hetzner' as const, work: [], timeoutSeconds: 60, always: true };
+    const step = {
+      ...target,
+      kind: 'hetzner' as const,
+      work: [],
+      places: [],
+      targets: [],
+      timeoutSeconds: 60,
+      always: true,
+    };
     expect(isAlways(step)).toBe(true);
   });
 });

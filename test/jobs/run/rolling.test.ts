@@ -34,7 +34,7 @@ function perform(run: RunSimulator, action: NextAction, failing: string): void {
   if (action.do === 'decide-turn') {
     const { host } = action;
     run.append({ type: 'turn.decided', host, decision: { is: 'started', changes: [], skipped: [], unmeasured: [] } });
-  } else if (action.do === 'ask-checks') {
+  } else if (action.do === 'run-checks') {
     run.append({ type: 'step.finished', step: action.step, outcome: 'ok', reason: '', fix: '' });
   } else if (action.do === 'work') {
     for (const host of action.hosts) {

@@ -39,7 +39,7 @@ function play(run: RunSimulator, { outcome, person, changing }: Chance, started:
   if (next.do === 'preview') run.preview(shown(run, changing));
   if (next.do === 'acquire-locks') run.lock();
   if (next.do === 'release-locks') run.append({ type: 'locks.released' });
-  if (next.do === 'ask-checks') run.answerChecks(outcome === 'ok' ? 'pass' : 'fail');
+  if (next.do === 'run-checks') run.answerChecks(outcome === 'ok' ? 'pass' : 'fail');
   if (next.do === 'wait' && run.state.status === 'waiting-approval') run.approve(person < 3 ? OLGA : ANDRE);
   if (next.do === 'wait' && run.state.status === 'paused') {
     run.append({ type: person < 3 ? 'abandon.requested' : 'resume.requested', person: OLGA, interaction: 'i' });

@@ -20,7 +20,7 @@ describe('a run over several modules', () => {
 
   /** Up to the prompt. */
   function prompt(changes: Change[] = [...BASE, PG, REDIS]): void {
-    expect(run.settle()).toEqual({ do: 'ask-checks', step: 'inventory-checks' });
+    expect(run.settle()).toEqual({ do: 'run-checks', step: 'inventory-checks' });
     run.answerChecks('pass');
     expect(run.settle()).toEqual({ do: 'preview', locked: false });
     run.preview(changes);
@@ -42,7 +42,7 @@ describe('a run over several modules', () => {
   }
 
   function pass(step: string): void {
-    expect(run.settle()).toEqual({ do: 'ask-checks', step });
+    expect(run.settle()).toEqual({ do: 'run-checks', step });
     run.answerChecks('pass');
   }
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
-import { createChecker, notPassing, sentenceOfChecks } from '../../../src/jobs/steps/checks.ts';
+import { createInspector } from '../../../src/jobs/steps/checks.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
+import { notPassing, sentenceOfChecks } from '../../../src/modules/contract/findings.ts';
 import { fail, toCheckResult } from '../../../src/modules/shared/findings.ts';
 import { chaos } from '../../chaos/hosts/module.ts';
 import { stub } from '../../helpers/stub.ts';
@@ -33,8 +34,8 @@ describe('the checks of a preview', () => {
     const log = { app: 'shop/api', text: 'connecting with hunter2' };
     const crashing = { check: 'pods', answer: 'fail' as const, value: '', text: 'shop/api crashes', log };
     const context = stub<WorkerContext>({ inventory: { hosts: [] } });
-    const check = createChecker(context, new AbortController().signal);
-    const { results } = await check({ ...chaos, probes: () => [], assess: () => [crashing] });
+    const { runChecks } = createInspector(context, new AbortController().signal);
+    const { results } = await runChecks({ ...chaos, probes: () => [], assess: () => [crashing] });
     expect(results).toEqual([{ ...crashing, log: { app: 'shop/api', text: '' } }]);
   });
 });

@@ -8,6 +8,7 @@ import { openEngine, type Closer, type Engine, type RunState } from '../../../sr
 import { startWorker, type StartedWorker } from '../../../src/jobs/start-worker.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
+import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, OLGA } from '../../helpers/runs.ts';
 import { withRealHashes } from '../../modules/operations.ts';
@@ -53,6 +54,7 @@ describe('a step whose work must be confirmed over a new connection', () => {
         ...common,
         inventory,
         modules: [base],
+        stepKinds: STEP_KINDS,
         assemble: assembleScript,
         ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
         knownHostsFile: site.knownHostsFile,

@@ -10,7 +10,9 @@ import type { RunState } from '../../../src/jobs/run/state.ts';
 import { askChecks } from '../../../src/jobs/steps/checks.ts';
 import { openCredentials } from '../../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
+import { openReadJob } from '../../../src/jobs/worker/preview-step.ts';
 import { takePreview } from '../../../src/jobs/worker/preview.ts';
+import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import { createSshPool, type SshPool } from '../../../src/ssh/index.ts';
 import { indexKnownHosts } from '../../../src/ssh/known-hosts/read.ts';
 import { assembleChaos, chaos, planOfChaos } from '../../chaos/hosts/module.ts';
@@ -59,6 +61,7 @@ describe('a worker that loses its lease while it waits for hosts', () => {
       pool,
       inventory: parseInventory(text, 'servers.tsv'),
       modules: [chaos],
+      stepKinds: STEP_KINDS,
       assemble: assembleChaos,
       credentials: openCredentials(directory),
       knownHostsFile: '',
@@ -86,9 +89,9 @@ describe('a worker that loses its lease while it waits for hosts', () => {
   }
 
   it('aborts the preview instead of reporting problems of the hosts', async () => {
-    await expect(takePreview(context(), planned(), { do: 'preview', locked: false }, abortWhenAsked())).rejects.toThrow(
-      'lease lost',
-    );
+    await expect(
+      takePreview(await openReadJob(context(), planned(), abortWhenAsked()), { do: 'preview', locked: false }),
+    ).rejects.toThrow('lease lost');
   });
 
   it('aborts checks instead of reporting them as unknown', async () => {
@@ -102,7 +105,10 @@ describe('a worker that loses its lease while it waits for hosts', () => {
     const { signal } = new AbortController();
     const unreachable = expect.objectContaining({ code: 'KEYBUZZ_REDIS_UNAVAILABLE' });
     const asking = [
-      takePreview(context(own), planned(), { do: 'preview', locked: false }, signal),
+      takePreview(
+        { ...(await openReadJob(context(), planned(), signal)), context: context(own) },
+        { do: 'preview', locked: false },
+      ),
       askChecks(context(own), { module: chaos }, signal),
     ];
     const answers = await Promise.allSettled(asking);

@@ -1,22 +1,23 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Redis } from 'ioredis';
+import { hetznerStep } from '../../../src/modules/shared/steps.ts';
+import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import { readLatestResults } from '../../../src/monitoring/alerts/latest-results.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
 import { monitorOnce } from '../../../src/monitoring/monitor.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
-import { previewAtHetzner } from '../../../src/jobs/steps/hetzner.ts';
-import { doLocally } from '../../../src/jobs/steps/local-action.ts';
+import { applyLocally } from '../../../src/jobs/worker/apply-step.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { tryAppend } from '../../../src/jobs/store/append.ts';
 import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
 import { withRedisErrors, openRedis } from '../../../src/jobs/store/redis.ts';
 import { openLog, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import { advance } from '../../../src/jobs/worker/advance.ts';
-import type { HetznerStep } from '../../../src/modules/contract/plan.ts';
 import { chaos } from '../../chaos/hosts/module.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { RunSimulator } from '../../helpers/run-simulator.ts';
 import { changeStep, buildPlan, requested } from '../../helpers/runs.ts';
+import { previewOne } from '../kinds/one-step.ts';
 import { stub } from '../../helpers/stub.ts';
 
 const RUN = 'lusab-babad';
@@ -68,19 +69,17 @@ describe('a worker', () => {
     run.advanceToWork();
     const log = openLog(await written(run), RUN);
     await log.refresh();
-    const task = { log, step: 'servers', host: 'redis-01', signal };
-    await expect(doLocally(task, unanswered)).rejects.toMatchObject(SILENT);
+    const job = { context: stub<WorkerContext>({}), log, signal };
+    const applying = applyLocally(job, { apply: unanswered }, changeStep('servers', []), 'redis-01');
+    await expect(applying).rejects.toMatchObject(SILENT);
     expect((await log.refresh()).steps[0]?.hosts[0]?.status).toBe('running');
   });
 
   it('reports no problem at Hetzner in a preview when Redis does not answer', async () => {
-    const step = stub<HetznerStep>({
-      kind: 'hetzner',
-      id: 'lb',
-      work: [{ do: 'reconcile', balancer: { name: 'lb-haproxy' } }],
-    });
+    const work = [{ do: 'records' as const, zone: 'keybuzz.io', records: [] }];
+    const step = hetznerStep({ id: 'dns', title: 'DNS', risk: 'safe', work, timeoutSeconds: 1 });
     const context = stub<WorkerContext>({ hetzner: { preview: () => unanswered().then(() => ({})) } });
-    const asking = previewAtHetzner(context, deploy().state, { step, host: 'lb-haproxy' }, signal);
+    const asking = previewOne(context, step, 'keybuzz.io');
     await expect(asking).rejects.toMatchObject(SILENT);
   });
 
@@ -94,7 +93,7 @@ describe('a worker', () => {
 
   it('ends a run that only reads after a defect: there is nothing to resume, and people wait for its answer', async () => {
     const store = await written(new RunSimulator(requested(buildPlan([], { title: 'status redis', verb: 'status' }))));
-    const context = stub<WorkerContext>({ store, modules: [], warn: () => undefined });
+    const context = stub<WorkerContext>({ store, modules: [], stepKinds: STEP_KINDS, warn: () => undefined });
     await advance(context, RUN, signal);
     const reason = "The worker doesn't know the module redis.";
     expect(await openLog(store, RUN).refresh()).toMatchObject({

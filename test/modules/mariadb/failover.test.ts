@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { chooseHosts } from '../../../src/jobs/run/choose-hosts.ts';
+import { PreviewFacts } from '../../../src/modules/contract/facts.ts';
 import { runShell } from '../shell.ts';
 
 const inputs = {
@@ -22,8 +23,8 @@ describe('the node to stop', () => {
       [0, 1],
     ],
   ])('with the ranks %j, the plan shows the hosts %j', (ranks, shown) => {
-    const other = { changes: [], diffs: [], problems: [], isUnreachable: false };
-    const hosts = ranks.map((rank, index) => ({ ...other, step: 'kill', rank, index }));
+    const other = { step: 'probe', facts: {}, isUnreachable: false };
+    const hosts = ranks.map((rank, index) => ({ ...other, step: 'kill', facts: PreviewFacts.parse({ rank }), index }));
     expect(chooseHosts([other, ...hosts])).toEqual([other, ...shown.map((index) => hosts[index])]);
   });
 

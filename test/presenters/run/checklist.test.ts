@@ -26,10 +26,10 @@ const MODULES = [
   moduleNamed('rabbitmq', 5, ['members'], ['base']),
 ];
 
-type Answers = Record<string, Partial<CheckResult>>;
+type CheckReport = Record<string, Partial<CheckResult>>;
 
 /** A run of validate in which every check passes but those of `answers`, by `module/check`. */
-function validated(answers: Answers = {}, evidence: CheckResult[] = []): RunState {
+function validated(answers: CheckReport = {}, evidence: CheckResult[] = []): RunState {
   const { plan } = planRequest({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
   const run = new RunSimulator({
     ...requested(plan),
@@ -37,7 +37,7 @@ function validated(answers: Answers = {}, evidence: CheckResult[] = []): RunStat
   } as never);
   for (;;) {
     const next = run.settle();
-    if (next.do !== 'ask-checks' && next.do !== 'read-failover-history') break;
+    if (next.do !== 'run-checks') break;
     const { step } = next;
     const module = MODULES.find(({ name }) => step === `${name}-checks`);
     const results = module?.checks.map(({ id }): CheckResult => {

@@ -1,19 +1,27 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import * as z from 'zod';
 import { ConfigError, readField } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
 import { findImageLine, replaceImage, toList, type Contents } from '../../git/manifests.ts';
 import { GitError } from '../../git/program.ts';
 import type { ImageLine } from '../../git/reader/contract.ts';
 import { RUN_TRAILER, type Edit, type Repository, type Snapshot } from '../../git/repository.ts';
-import { GIT, Image, nameVersion, splitImage, type Release } from '../../modules/contract/apps.ts';
-import type { HostAnswer } from '../../modules/contract/checks.ts';
-import type { GitStep, Inputs, ScriptStep } from '../../modules/contract/plan.ts';
-import type { Change } from '../run/events.ts';
-import { findStep, isRollback } from '../run/release.ts';
-import type { RunState } from '../run/state.ts';
-import type { WorkerContext } from './worker-context.ts';
+import { Image, nameVersion, splitImage, type Release } from '../contract/apps.ts';
+import { GIT, isRollback, LocalStepBase } from '../contract/plan.ts';
+import type { Change } from '../../jobs/run/events.ts';
+import { type RunState, findStep } from '../../jobs/run/state.ts';
+import type { WorkerContext, LocalKind } from '../../jobs/steps/worker-context.ts';
 
-/** Throws ConfigError when the worker's platform.yaml names no repository. */
+const GitStep = LocalStepBase.extend({ kind: z.literal('git') });
+export type GitStep = z.infer<typeof GitStep>;
+
+declare module '../contract/plan.ts' {
+  interface StepsByKind {
+    git: GitStep;
+  }
+}
+
+/** Returns the apps' repository. Throws ConfigError if the worker's platform.yaml names none. */
 export function requireRepository({ git }: WorkerContext): Repository {
   if (git !== undefined) return git;
   throw new ConfigError("The worker's platform.yaml has no apps.git.", {
@@ -22,12 +30,10 @@ export function requireRepository({ git }: WorkerContext): Repository {
   });
 }
 
-export const isThroughGit = ({ plan }: RunState): boolean => plan.steps.some(({ kind }) => kind === 'git');
-
 const RELEASE_TRAILER = /^KeyBuzz-Release: (?<app>\S{1,317}) (?<container>\S{1,63}) (?<from>\S+) (?<to>\S+)$/m;
 
 /**
- * The release that a commit message records, if any. Whoever can push can write such a message. The plan of a rollback
+ * Returns the release that a commit message records, if any. Whoever can push can write such a message. The plan of a rollback
  * only shows tags and digests, so a record that leads to another image repository is ignored.
  */
 function readRecord(message: string): object[] {
@@ -38,18 +44,21 @@ function readRecord(message: string): object[] {
     : [];
 }
 
-/** The input GIT of release-app.sh: our earlier releases, and with `release` the file that is ours to apply. */
+/** Returns the input GIT of release-app.sh. It has our earlier releases, and the release's manifest if KeyBuzz applies it itself. */
 export function formatGitInput(head: Snapshot, release?: Release): string {
   const history = head.messages.flatMap(readRecord);
   if (release?.applier !== '') return JSON.stringify({ history });
   return JSON.stringify({ history, manifest: toList(head, findImageLine(head, release), release) });
 }
 
-/** Identifies all that applying the line's file would set, besides the image. */
+/** Hashes the manifest without its image. */
 export const hashFile = (head: Contents, line: ImageLine): string => sha256(replaceImage(head, line, ''));
 
-/** The line of a release. Throws GitError if it is no longer what was approved; `image` is what it may name besides `to`. */
-function findApprovedLine(head: Snapshot, release: Release, image: string | undefined): ImageLine {
+/**
+ * Returns the manifest's line with the image of a release. The line may name the new image or `image`. Throws GitError if the
+ * file is no longer what was approved.
+ */
+export function findApprovedLine(head: Snapshot, release: Release, image: string | undefined): ImageLine {
   const line = findImageLine(head, release);
   const isSameFile =
     line.file === release.git?.file && (release.applier !== '' || hashFile(head, line) === release.git.hash);
@@ -58,24 +67,6 @@ function findApprovedLine(head: Snapshot, release: Release, image: string | unde
     code: 'KEYBUZZ_PLAN_OUTDATED',
     fix: 'Look at their commit, then try again.',
   });
-}
-
-/** What the scripts of a release get from its preview and from Git; nothing in other runs. */
-export async function loadReleaseInputs(context: WorkerContext, state: RunState, step: ScriptStep): Promise<Inputs> {
-  const release = state.preview?.release;
-  if (release === undefined) return {};
-  const RELEASE = JSON.stringify(release);
-  if (isRollback(step)) return { RELEASE, IS_REVERTED: findStep(state, 'revert')?.status === 'ok' ? 'yes' : 'no' };
-  if (!isThroughGit(state)) return { RELEASE };
-  try {
-    const head = await requireRepository(context).fetch();
-    findApprovedLine(head, release, undefined);
-    return { RELEASE, GIT: formatGitInput(head, release) };
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    // The script decides: it may be running already, started by a worker that has died.
-    return { RELEASE, GIT: JSON.stringify({ problem: error.message }) };
-  }
 }
 
 function describePeople({ runId, person, approval, breakGlass }: RunState): string[] {
@@ -94,7 +85,7 @@ function editForRelease(head: Snapshot, state: RunState, release: Release): Edit
   const line = findApprovedLine(head, release, release.git?.current);
   if (line.image === to) return undefined;
   const subject = `${state.plan.verb === 'rollback' ? `Roll back ${app} to` : `Release ${app}`} ${nameVersion(to)}`;
-  // What a rollback ends, if it never got to serve, is nothing to go back to.
+  // A rollback may end a version that has never served. The history leaves that version out, so no later rollback returns to it.
   const history = release.fallback === to ? [] : [`KeyBuzz-Release: ${app} ${container} ${from} ${to}`];
   const message = [subject, '', ...describePeople(state), ...history].join('\n');
   return { file: line.file, text: replaceImage(head, line, to), message };
@@ -130,7 +121,7 @@ async function retrying(push: () => Promise<string>, [pauseMs, ...rest]: readonl
   }
 }
 
-/** Commits the image of a release, or the previous one again. Safe to repeat. Throws GitError. */
+/** Commits the image of a release, or the previous image for a rollback step. It is safe to repeat. Throws GitError. */
 export async function commitImage(context: WorkerContext, state: RunState, step: GitStep): Promise<Change[]> {
   const release = state.preview?.release;
   if (release?.git === undefined) return [];
@@ -145,15 +136,10 @@ export async function commitImage(context: WorkerContext, state: RunState, step:
   return file === undefined ? [] : [{ host: GIT, step: step.id, kind: 'commit', target: file, detail: commit }];
 }
 
-/** The images that Git names, as the answer of one more host; none without a repository. */
-export async function askGit({ git }: WorkerContext): Promise<HostAnswer[]> {
-  if (git === undefined) return [];
-  const answer = { host: GIT, facts: {}, checks: [], reason: '' };
-  try {
-    const lines = (await git.peek()).lines.filter(({ overriddenIn }) => overriddenIn === '');
-    return [{ ...answer, outcome: 'ok', facts: { images: JSON.stringify(lines) } }];
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    return [{ ...answer, outcome: 'failed', reason: error.message }];
-  }
-}
+/** Commits the image of a release to Git. As a rollback, it commits the previous image. */
+export const git: LocalKind<GitStep> = {
+  schema: GitStep,
+  // The rollout's preview shows the commit, because only the cluster can tell which image is meant.
+  preview: () => Promise.resolve({}),
+  apply: ({ context, state }, step) => commitImage(context, state, step),
+};

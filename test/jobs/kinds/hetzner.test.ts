@@ -1,10 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
-import type { RunState } from '../../../src/jobs/run/state.ts';
-import { previewAtHetzner } from '../../../src/jobs/steps/hetzner.ts';
+import type { HetznerStep } from '../../../src/jobs/kinds/hetzner.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
-import type { HetznerStep } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
+import { previewOne } from './one-step.ts';
 
 const inventory = loadInventory('inventory/servers.tsv');
 
@@ -18,13 +17,7 @@ const listSteps = (name: string): HetznerStep[] => {
 /** The preview of a worker without a project. */
 const preview = (step: HetznerStep | undefined, host: string) => {
   if (step === undefined) throw new Error('there is no such step');
-  const { signal } = new AbortController();
-  return previewAtHetzner(
-    { hetzner: undefined } as WorkerContext,
-    { steps: [] as RunState['steps'] } as RunState,
-    { step, host },
-    signal,
-  );
+  return previewOne({ hetzner: undefined } as WorkerContext, step, host);
 };
 
 describe('work at Hetzner for a worker without a project', () => {

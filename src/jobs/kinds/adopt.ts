@@ -1,16 +1,26 @@
+import * as z from 'zod';
 import { ConfigError } from '../../core/errors.ts';
 import { listNames } from '../../core/text.ts';
 import { importsCredentials } from '../../modules/contract/adopted.ts';
 import { findOutages } from '../../modules/contract/checks.ts';
+import { sentenceOfChecks } from '../../modules/contract/findings.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { BOT_ITSELF, type AdoptStep } from '../../modules/contract/plan.ts';
+import { BOT_ITSELF, LocalStepBase } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
-import { toProblem, type Preview } from '../run/preview.ts';
 import { readAdopted, setAdopted } from '../store/adopted.ts';
-import { askProbes, sentenceOfChecks } from './checks.ts';
-import { getModule, type WorkerContext } from './worker-context.ts';
+import { askProbes } from '../steps/checks.ts';
+import { getModule, type WorkerContext, type LocalKind } from '../steps/worker-context.ts';
 
-/** What is left to do; credentials appear by name. Throws ConfigError when one that is needed can't be found. */
+const AdoptStep = LocalStepBase.extend({ kind: z.literal('adopt'), module: z.string(), isUndo: z.boolean() });
+type AdoptStep = z.infer<typeof AdoptStep>;
+
+declare module '../../modules/contract/plan.ts' {
+  interface StepsByKind {
+    adopt: AdoptStep;
+  }
+}
+
+/** Returns what is left to do, and shows credentials only by name. Throws ConfigError if a required credential can't be found. */
 async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Change[]> {
   const { name, credentials } = getModule(context, step.module);
   const at = { host: BOT_ITSELF, step: step.id };
@@ -24,7 +34,7 @@ async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Cha
   ];
 }
 
-/** Throws ConfigError when the service is stopped or unreachable everywhere. One that is only unhealthy can be adopted. */
+/** Throws ConfigError when the service is stopped or unreachable everywhere. An unhealthy service can be adopted. */
 async function requireRunning(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
   const { answers } = await askProbes(context, { module }, signal);
   const outage = findOutages(module.checks, answers.results).find(
@@ -62,26 +72,24 @@ async function tryCredentials(context: WorkerContext, module: Module, signal: Ab
   });
 }
 
-/** The credentials that would be imported, after trying them on the hosts. */
-export async function previewAdopt(context: WorkerContext, step: AdoptStep, signal: AbortSignal): Promise<Preview> {
-  try {
+/** Imports a module's credentials and marks the module as adopted. With `isUndo`, it removes that mark. */
+export const adopt: LocalKind<AdoptStep> = {
+  schema: AdoptStep,
+
+  async preview({ context, signal }, step) {
     const changes = await findChanges(context, step);
     const module = getModule(context, step.module);
     const preflight = importsCredentials(module) ? tryCredentials : requireRunning;
     if (!step.isUndo) await preflight(context, module, signal);
-    return { changes, diffs: [], problems: [], isUnreachable: false };
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    return { changes: [], diffs: [], problems: [toProblem(step.id, BOT_ITSELF, error)], isUnreachable: false };
-  }
-}
+    return { changes };
+  },
 
-/** Imports the credentials and marks the module as adopted, or removes that mark. Safe to repeat. */
-export async function recordAdoption(context: WorkerContext, step: AdoptStep): Promise<Change[]> {
-  const changes = await findChanges(context, step);
-  const { name, credentials } = getModule(context, step.module);
-  if (!step.isUndo && importsCredentials({ credentials }))
-    await context.credentials.save(name, credentials, 'imported');
-  await setAdopted(context.store, name, !step.isUndo);
-  return changes;
-}
+  async apply({ context }, step) {
+    const changes = await findChanges(context, step);
+    const { name, credentials } = getModule(context, step.module);
+    if (!step.isUndo && importsCredentials({ credentials }))
+      await context.credentials.save(name, credentials, 'imported');
+    await setAdopted(context.store, name, !step.isUndo);
+    return changes;
+  },
+};

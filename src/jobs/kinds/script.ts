@@ -1,23 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { sha256 } from '../../core/hash.ts';
-import { isExcerpt } from '../../modules/contract/apps.ts';
-import { moduleOfStep } from '../../modules/contract/plan.ts';
-import {
-  followDetached,
-  inspectDetached,
-  runRead,
-  type RunKey,
-  type ScriptResult,
-  type WorkState,
-} from '../../ssh/index.ts';
+import { isExcerpt, PreviewFacts } from '../../modules/contract/facts.ts';
+import { moduleOfStep, ScriptStep } from '../../modules/contract/plan.ts';
+import { followDetached, inspectDetached, runRead, type ScriptResult, type WorkState } from '../../ssh/index.ts';
+import { isConclusive } from '../run/choose-hosts.ts';
 import type { EventBody } from '../run/events.ts';
-import { removedPackages } from '../run/preview.ts';
+import { removedPackages, isHandover } from '../run/preview.ts';
 import { hasSameLocks, type HostState, type RunState } from '../run/state.ts';
 import { getInputs } from '../run/turns.ts';
+import { loadScriptCall, type ScriptCall } from '../steps/script-call.ts';
 import { getTail, saveOutput } from '../store/output.ts';
-import { awaitEarlierWork } from './await-earlier-steps.ts';
-import { collectFacts } from './checks.ts';
-import { confirmOnHost } from './confirm-new-connection.ts';
+import { awaitEarlierWork } from '../steps/await-earlier-steps.ts';
+import { collectFacts } from '../steps/checks.ts';
+import { confirmOnHost } from '../steps/confirm-new-connection.ts';
 import {
   collectChanges,
   hostState,
@@ -26,52 +21,57 @@ import {
   startUntilAnswered,
   unknownResult,
   type HostTask,
-} from './host-task.ts';
-import { loadReleaseInputs } from './release.ts';
-import { loadScriptCall, getSshTarget, type ScriptCall, type WorkerContext } from './worker-context.ts';
+} from '../steps/host-task.ts';
+import {
+  getSshTarget,
+  type WorkerContext,
+  type Found,
+  type ReadJob,
+  type RunJob,
+  type ScriptKind,
+} from '../steps/worker-context.ts';
 
-/** Timeout of each try of a repeated read: a host that is shutting down may keep connections open without answering. */
+/** A script whose check mode takes longer than this is faulty. */
+const CHECK_MODE_SECONDS_MAX = 120;
+
+/** The timeout for each try of a repeated read. A host that is shutting down may keep connections open without answering. */
 const REPEATED_SECONDS = 10;
 const REPEAT_MS = 500;
 
 const EARLIER_WORK_FIX = 'An earlier step may still be running there. Resume the run when the host is reachable.';
 
-function toRunKey(runId: string, step: string, attempt: number): RunKey {
-  return { run: runId, step, attempt };
-}
-
-/** States of work that left no result and will never leave one. */
+/** The states of work that has left no result, and never will. */
 const OVER: readonly WorkState[] = ['absent', 'prepared', 'lost', 'rebooted', 'refused'];
 
 /**
- * The attempt whose directory on the host holds the work. Before a new attempt, asks the host about the previous one:
- * if that is still running or has finished since, it is continued, not started again. If it has not started, it is
- * forbidden to: a worker that was paused could otherwise start it beside the new attempt.
+ * Returns the attempt whose directory on the host holds the work. Before a new attempt, the host is asked about the previous
+ * attempt. If that one is still running or has finished since, it is continued and not started again. If it has not started, the
+ * host forbids its start. Otherwise a worker that was paused could start it beside the new attempt.
  */
 async function chooseAttempt(context: WorkerContext, task: HostTask, state: RunState): Promise<number> {
   const before = hostState(state, task);
   if (before === undefined || before.work === 0 || task.step.mode === 'read') return state.attempt;
-  const key = toRunKey(state.runId, task.step.id, before.work);
+  const key = { run: state.runId, step: task.step.id, attempt: before.work };
   const found = await inspectDetached(context.pool, getSshTarget(context, task.host), { key, how: 'forbid' });
   if (before.status === 'unknown') return OVER.includes(found.state) ? state.attempt : before.work;
   return found.state === 'running' ? before.work : state.attempt;
 }
 
-/** A host whose work has begun; `isOurs` when this worker logged its start. */
+/** A host whose work has begun. `isOurs` is true if this worker has logged the start. */
 interface StartedHost {
   host: HostState;
   isOurs: boolean;
 }
 
-/** True unless the run was cancelled, resumed or deprived of its locks since `state`: its work may begin. */
+/** True if work may still begin, because the run was not cancelled, resumed or deprived of its locks since `state`. */
 function isStillValid(now: RunState, state: RunState): boolean {
   const isStopped = now.cancel !== undefined && state.cancel === undefined;
   return now.attempt === state.attempt && hasSameLocks(now, state) && !isStopped;
 }
 
 /**
- * Logs the start of the host's work, unless another worker already has: then returns the work to attach to. Undefined:
- * it must not start, since the run has changed since the decision.
+ * Logs the start of the host's work. If another worker has done that already, this worker attaches to the work. Returns
+ * undefined if the work must not start, because the run has changed since the decision.
  */
 async function begin(context: WorkerContext, task: HostTask, state: RunState): Promise<StartedHost | undefined> {
   const running = hostState(state, task);
@@ -100,7 +100,7 @@ async function runChange(
     const reason = await awaitEarlierWork(context, task, at.state);
     if (reason !== undefined) return unknownResult(reason, EARLIER_WORK_FIX, 'KEYBUZZ_EARLIER_WORK_UNKNOWN');
   }
-  const key = toRunKey(at.state.runId, task.step.id, host.work);
+  const key = { run: at.state.runId, step: task.step.id, attempt: host.work };
   if (host.work === host.attempt) {
     const problem = await startUntilAnswered(
       context,
@@ -141,14 +141,14 @@ function runOnce(
   });
 }
 
-/** Runs a read. One that is repeated also ends when its host has been unreachable for too long. */
+/** Runs a script that only reads. A repeated read also ends when its host has been unreachable for too long. */
 async function read(context: WorkerContext, task: HostTask, call: ScriptCall): Promise<ScriptResult> {
   const { isRepeated, timeoutSeconds } = task.step;
   if (isRepeated !== true) return runOnce(context, task, call, timeoutSeconds);
   const deadlineMs = performance.now() + timeoutSeconds * 1000;
   let contactMs = performance.now();
   for (;;) {
-    // Decided before asking: if this process was paused, the host gets one more try.
+    // The time is taken before the try. So if this process was paused, the host gets one more try.
     const askedMs = performance.now();
     context.pool.renew(getSshTarget(context, task.host));
     const result = await runOnce(context, task, call, REPEATED_SECONDS);
@@ -160,7 +160,7 @@ async function read(context: WorkerContext, task: HostTask, call: ScriptCall): P
 }
 
 async function finish(context: WorkerContext, task: HostTask, attempt: number, result: ScriptResult): Promise<void> {
-  // Sent before the event with its hash, on the same connection, and awaited together with it.
+  // The output is sent first, on the same connection. So it is always stored before the event that has its hash.
   const saved = saveOutput(context.store, { ...task, runId: task.log.runId }, result.output);
   // Any script that fails may show the log of its service.
   const mayHaveLogs = task.step.redactsAll === true || result.outcome !== 'ok';
@@ -190,19 +190,53 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
 }
 
 /**
- * Starts or continues a script step on one host, until its result is in the log. Throws when the worker must stop
- * (signal) or Redis does not answer: the work on the host continues, and another worker attaches to it.
+ * Starts or continues the script on one host, until its result is in the run log. Throws when the worker must stop or Redis
+ * doesn't answer. The script then goes on, and another worker attaches to it.
  */
-export async function workOnHost(context: WorkerContext, task: HostTask): Promise<void> {
-  const state = await task.log.newest();
-  const inputs = { ...getInputs(state, task.step, task.host), ...(await loadReleaseInputs(context, state, task.step)) };
-  const call = await loadScriptCall(context, moduleOfStep(state.plan, task.step.id), { ...task.step, inputs });
+async function follow({ context, log, signal }: RunJob, step: ScriptStep, host: string): Promise<void> {
+  const task = { log, step, host, signal };
+  const state = await log.newest();
+  const inputs = getInputs(state, step, host);
+  const call = await loadScriptCall(context, moduleOfStep(state.plan, step.id), { ...step, inputs });
   const started = await begin(context, task, state);
   if (started === undefined) return;
   const result =
-    task.step.mode === 'read'
-      ? await read(context, task, call)
-      : await runChange(context, task, { state, started, call });
-  task.signal.throwIfAborted();
+    step.mode === 'read' ? await read(context, task, call) : await runChange(context, task, { state, started, call });
+  signal.throwIfAborted();
   await finish(context, task, started.host.attempt, result);
 }
+
+/** Runs the script in check mode, and shows its report to the guard of every module. */
+async function preview(job: ReadJob, step: ScriptStep, host: string): Promise<Found> {
+  const { context, state, inspector, installs, signal } = job;
+  const module = moduleOfStep(state.plan, step.id);
+  const inputs = getInputs(state, step, host);
+  const fallback = installs.includes(module) ? 'generated' : undefined;
+  const result = await runRead(context.pool, getSshTarget(context, host), {
+    ...(await loadScriptCall(context, module, { ...step, inputs }, fallback)),
+    mode: 'check',
+    timeoutSeconds: CHECK_MODE_SECONDS_MAX,
+    signal,
+  });
+  const facts = collectFacts(result.lines);
+  const { changes, diffs } = collectChanges(step.id, host, result);
+  const handsOver = changes.some(isHandover) ? step.of : undefined;
+  const shown = { host, inputs, facts, module, handsOver, isReboot: state.plan.host?.goesDown === true };
+  for (const one of context.modules) await one.guard(one, shown, inspector);
+  const isOk = result.outcome === 'ok' && result.malformed.length === 0;
+  const isFinal = PreviewFacts.parse(facts).final;
+  return {
+    changes,
+    diffs,
+    facts,
+    remarks: result.lines.flatMap((line) => (line.kind === 'check' ? line.text : [])),
+    problems: isOk
+      ? []
+      : [{ host, step: step.id, ...problemOfResult(step, host, result), ...(isFinal && { isFinal }) }],
+    isUnreachable: result.outcome === 'unknown',
+    isConclusive: isConclusive(result),
+  };
+}
+
+/** Runs a script on hosts over SSH. */
+export const script: ScriptKind<ScriptStep> = { schema: ScriptStep, preview, follow };

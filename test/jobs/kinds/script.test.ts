@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { sha256 } from '../../../src/core/hash.ts';
+import { script as scriptKind } from '../../../src/jobs/kinds/script.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { applyEvent } from '../../../src/jobs/run/reduce.ts';
-import { workOnHost } from '../../../src/jobs/steps/script.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { tryAppend } from '../../../src/jobs/store/append.ts';
 import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
@@ -66,7 +66,7 @@ describe('work on a host', () => {
       credentials: { load: () => Promise.resolve(new Map()) },
     });
     const { signal } = new AbortController();
-    await workOnHost(context, { log: ours, step, host: 'redis-01', signal });
+    await scriptKind.follow({ context, log: ours, signal }, step, 'redis-01');
     const { steps } = await theirs.refresh();
     return { commands, types: steps.flatMap(({ hosts }) => hosts.map(({ status }) => status)) };
   }

@@ -1,5 +1,5 @@
 import { redactText } from '../../core/secret-shapes.ts';
-import type { CheckResult, Explanation } from '../../modules/contract/checks.ts';
+import type { CheckResult, Explanation } from './checks.ts';
 
 type Explained = Explanation & { text: string };
 

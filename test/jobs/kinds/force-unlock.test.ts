@@ -3,23 +3,27 @@ import { hashJson } from '../../../src/core/hash.ts';
 import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../../src/jobs/engine.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
-import { previewForceUnlock, forceUnlockApproved } from '../../../src/jobs/steps/force-unlock.ts';
-import { workLocally } from '../../../src/jobs/steps/local-action.ts';
+import { type ForceUnlockStep, forceUnlock } from '../../../src/jobs/kinds/force-unlock.ts';
+import { applyLocally } from '../../../src/jobs/worker/apply-step.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import type { LogStore } from '../../../src/jobs/store/append.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
-import { type Plan, type ForceUnlockStep, BOT_ITSELF } from '../../../src/modules/contract/plan.ts';
+import { type Plan, BOT_ITSELF } from '../../../src/modules/contract/plan.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
+import { applyOne, previewOne } from './one-step.ts';
 
 const STEP: ForceUnlockStep = {
   kind: 'force-unlock',
   id: 'force-unlock',
   title: 'Unlock redis by force',
   risk: 'disruptive',
+  places: [BOT_ITSELF],
+  targets: [],
   lock: 'redis',
 };
+const unlock = (context: WorkerContext, state: RunState) => applyOne(forceUnlock, { context, state }, STEP, BOT_ITSELF);
 const GATE = { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600 } as const;
 
 describe('a run whose lock is taken away', () => {
@@ -71,7 +75,7 @@ describe('a run whose lock is taken away', () => {
   /** The approval to take the lock from its current holder. */
   async function approved(): Promise<RunState> {
     const state = await engine.run(await started('asked-force-unlock'));
-    const { changes } = await previewForceUnlock(context(base.store), { ...STEP, run: victim });
+    const { changes } = await previewOne(context(base.store), { ...STEP, run: victim }, BOT_ITSELF);
     const decided = { decision: 'approved' as const, given: [], rejectedBy: undefined, reason: '', isReminded: false };
     return { ...state, approval: { id: 'a', previewHash: '', changes, needed: 1, expiresAt: '', ...decided } };
   }
@@ -97,7 +101,7 @@ describe('a run whose lock is taken away', () => {
     (await engine.events(runId)).filter(({ body }) => body.type === 'locks.released').length;
 
   it('must be the one for which the unlock was requested', async () => {
-    expect(await previewForceUnlock(context(base.store), { ...STEP, run: 'other' })).toMatchObject({
+    expect(await previewOne(context(base.store), { ...STEP, run: 'other' }, BOT_ITSELF)).toMatchObject({
       changes: [],
       problems: [{ reason: 'Someone else has the lock redis now.', isFinal: true }],
     });
@@ -105,8 +109,8 @@ describe('a run whose lock is taken away', () => {
 
   it('is told once', async () => {
     const state = await approved();
-    expect(await forceUnlockApproved(context(base.store), state, STEP)).toMatchObject([{ target: 'redis' }]);
-    expect(await forceUnlockApproved(context(base.store), state, STEP)).toEqual([]);
+    expect(await unlock(context(base.store), state)).toMatchObject([{ target: 'redis' }]);
+    expect(await unlock(context(base.store), state)).toEqual([]);
     expect(await lostIn(victim)).toBe(1);
     expect((await engine.run(victim)).fences).toEqual([]);
   });
@@ -114,9 +118,9 @@ describe('a run whose lock is taken away', () => {
   it('is told by the next worker if the first one only got as far as releasing the lock', async () => {
     const state = await approved();
     const broken = context(failingOnce(victim));
-    await expect(forceUnlockApproved(broken, state, STEP)).rejects.toMatchObject({ code: 'KEYBUZZ_REDIS_UNAVAILABLE' });
+    await expect(unlock(broken, state)).rejects.toMatchObject({ code: 'KEYBUZZ_REDIS_UNAVAILABLE' });
     expect([await locks.list(), await lostIn(victim)]).toEqual([[], 0]);
-    expect(await forceUnlockApproved(broken, state, STEP)).toEqual([]);
+    expect(await unlock(broken, state)).toEqual([]);
     expect(await lostIn(victim)).toBe(1);
   });
 
@@ -124,7 +128,8 @@ describe('a run whose lock is taken away', () => {
     const thief = await started('asked-force-unlock', { steps: [STEP], locks: [] });
     const broken = context(failingOnce(victim));
     const log = openLog(base.store, thief);
-    const pass = () => workLocally(broken, { log, step: STEP, host: BOT_ITSELF, signal: AbortSignal.timeout(10_000) });
+    const pass = () =>
+      applyLocally({ context: broken, log, signal: AbortSignal.timeout(10_000) }, forceUnlock, STEP, BOT_ITSELF);
     const outcome = async () => (await engine.run(thief)).steps[0]?.hosts[0]?.status;
     await expect(pass()).rejects.toMatchObject({ code: 'KEYBUZZ_REDIS_UNAVAILABLE' });
     expect(await outcome()).toBe('running');
@@ -135,9 +140,9 @@ describe('a run whose lock is taken away', () => {
   it('is told even if somebody else has the lock by then, who keeps it', async () => {
     const state = await approved();
     const broken = context(failingOnce(victim));
-    await expect(forceUnlockApproved(broken, state, STEP)).rejects.toMatchObject({ code: 'KEYBUZZ_REDIS_UNAVAILABLE' });
+    await expect(unlock(broken, state)).rejects.toMatchObject({ code: 'KEYBUZZ_REDIS_UNAVAILABLE' });
     const next = await holding('asked-2');
-    await expect(forceUnlockApproved(broken, state, STEP)).rejects.toMatchObject({ code: 'KEYBUZZ_LOCK_MOVED' });
+    await expect(unlock(broken, state)).rejects.toMatchObject({ code: 'KEYBUZZ_LOCK_MOVED' });
     expect([await lostIn(victim), await lostIn(next)]).toEqual([1, 0]);
     expect(await locks.list()).toMatchObject([{ run: next }]);
   });
@@ -146,7 +151,7 @@ describe('a run whose lock is taken away', () => {
     const state = await approved();
     const ending = { type: 'run.ended', ending: 'cancelled', reason: '', fix: '' } as const;
     await openLog(base.store, victim).append(() => ending);
-    await forceUnlockApproved(context(base.store), state, STEP);
+    await unlock(context(base.store), state);
     expect(await lostIn(victim)).toBe(0);
     await engine.lock('redis', { person: ANDRE, reason: 'disk', interaction: 'lock-1' });
   });

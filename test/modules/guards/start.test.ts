@@ -1,26 +1,27 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Inventory } from '../../../src/inventory/index.ts';
-import type { Checker } from '../../../src/jobs/steps/checks.ts';
-import { guardReboot, guardStart } from '../../../src/jobs/worker/futile-guard.ts';
+import { guardReboot, guardStart } from '../../../src/modules/shared/guards/start.ts';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
-import type { Module } from '../../../src/modules/contract/module.ts';
+import type { Module, Inspector } from '../../../src/modules/contract/module.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { silentAnswers } from '../../modules/answers.ts';
-import * as mariadbCluster from '../../modules/mariadb/cluster.ts';
-import * as rabbitmqCluster from '../../modules/rabbitmq/cluster.ts';
-import * as redisCluster from '../../modules/redis/cluster.ts';
+import { stub } from '../../helpers/stub.ts';
+import { silentAnswers } from '../answers.ts';
+import * as mariadbCluster from '../mariadb/cluster.ts';
+import * as rabbitmqCluster from '../rabbitmq/cluster.ts';
+import * as redisCluster from '../redis/cluster.ts';
 
 type Fault = Parameters<typeof redisCluster.withFaults>[number];
 
-function answerWith(inventory: Inventory, hosts: HostAnswer[]): Checker {
+function answerWith(inventory: Inventory, hosts: HostAnswer[]): Inspector {
   const unmounted = hosts.filter(({ facts }) => 'disk.unmounted' in facts).map((one) => one.host);
-  return (module) => Promise.resolve({ results: module.assess(inventory, hosts), hosts, unmounted });
+  const runChecks = (module: Module) => Promise.resolve({ results: module.assess(inventory, hosts), hosts, unmounted });
+  return stub<Inspector>({ inventory, runChecks });
 }
 
 function guard(module: Module, inventory: Inventory, host: string, hosts: HostAnswer[]): Promise<void> {
-  return guardReboot({ modules: [module], inventory }, host, answerWith(inventory, hosts));
+  return guardReboot(module, host, answerWith(inventory, hosts));
 }
 
 const stop = (host: string, written = '9000'): Fault => [
@@ -246,8 +247,8 @@ describe('the reboot of a stopped Redis node', () => {
 describe('the start of a Sentinel', () => {
   function startOn(host: string, ...faults: Fault[]): Promise<void> {
     const inventory = redisCluster.buildInventory();
-    const check = answerWith(inventory, redisCluster.withFaults(...faults));
-    return guardStart({ modules: [redis], inventory }, { host, ports: [26379], program: 'Sentinel' }, check);
+    const inspector = answerWith(inventory, redisCluster.withFaults(...faults));
+    return guardStart(redis, { host, ports: [26379], program: 'Sentinel' }, inspector);
   }
 
   const start = (...faults: Fault[]) => startOn('redis-02', ...faults, ...stopSentinels('redis-02', 'redis-03'));
@@ -321,9 +322,9 @@ describe('the start of a Sentinel', () => {
 describe('the start of HAProxy on the port of Redis', () => {
   it('is allowed while all nodes are stopped', async () => {
     const inventory = redisCluster.buildInventory();
-    const check = answerWith(inventory, redisCluster.withFaults(stop('redis-01'), ...OTHERS));
+    const inspector = answerWith(inventory, redisCluster.withFaults(stop('redis-01'), ...OTHERS));
     const service = { host: 'haproxy-01', ports: [6379], program: undefined };
-    await expect(guardStart({ modules: [redis], inventory }, service, check)).resolves.toBeUndefined();
+    await expect(guardStart(redis, service, inspector)).resolves.toBeUndefined();
   });
 });
 

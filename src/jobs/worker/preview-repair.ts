@@ -1,24 +1,28 @@
 import { RefusedError } from '../../core/errors.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import { isPassing, type CheckResult, type NamedRepair } from '../../modules/contract/checks.ts';
+import { sentenceOfChecks } from '../../modules/contract/findings.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { isChange, type Step } from '../../modules/contract/plan.ts';
+import { isChange, type Step, BOT_ITSELF } from '../../modules/contract/plan.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
+import type { Problem } from '../run/events.ts';
 import { readManagement } from '../store/managed-modules.ts';
 import { hasTouched } from '../run/next-action.ts';
+import { toProblem } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
-import { askProbes, sentenceOfChecks } from '../steps/checks.ts';
-import { getModule, type WorkerContext } from '../steps/worker-context.ts';
+import { askProbes } from '../steps/checks.ts';
+import { getModule, type ReadJob } from '../steps/worker-context.ts';
+import { isRedisFailure } from '../store/redis.ts';
 
 const code = 'KEYBUZZ_REPAIR_UNSAFE';
 
-/** Whether a step's work on this host is needed for the repair. Steps of no repair always are. */
+/** True if the repair needs a step's work on this host. A step that belongs to no repair is always needed. */
 export function isPartOf(repair: NamedRepair | undefined, step: Step, host: string): boolean {
   if (step.kind !== 'script' || step.repair === undefined) return true;
   return step.repair.name === repair?.name && (!step.repair.isOnTarget || host === repair.target);
 }
 
-/** True until a step that is planned again has begun: the rule must also hold for what the steps before it have found. */
+/** True until the repair's step with `isPlannedAgain` has begun. The safety rule must also hold for what earlier steps found. */
 function awaitsSecondPlan({ plan, steps }: RunState, { name }: NamedRepair): boolean {
   const at = plan.steps.findIndex(
     (step) => step.kind === 'script' && step.isPlannedAgain && step.repair?.name === name,
@@ -37,10 +41,10 @@ function nothingToRepair(module: Module, results: readonly CheckResult[]): Refus
 }
 
 /**
- * The repair that a run carries out: the one for the typed target, or else the first that a check names. A run that has
- * begun stays with its repair. Throws RefusedError when there is none, or its safety rule forbids it.
+ * Returns the repair for the target that was typed, or else the first repair that a check names. A run that has begun stays with
+ * its repair. Throws RefusedError if there is no repair, or if its safety rule forbids it.
  */
-export async function guardRepair(context: WorkerContext, state: RunState, signal: AbortSignal): Promise<NamedRepair> {
+async function chooseRepair({ context, state, signal }: ReadJob): Promise<NamedRepair> {
   const { plan } = state;
   const begun = hasTouched(state) ? state.preview?.repair : undefined;
   const first = plan.steps.findIndex(
@@ -62,4 +66,16 @@ export async function guardRepair(context: WorkerContext, state: RunState, signa
   const { refusal, ...repair } = choice;
   if (refusal !== undefined) throw new RefusedError(refusal.reason, { code, fix: refusal.fix });
   return repair;
+}
+
+/** Returns the repair that a run carries out, and the reason if it is forbidden. Any other run has neither. */
+export async function previewRepair(job: ReadJob): Promise<{ repair: NamedRepair | undefined; refusals: Problem[] }> {
+  if (job.state.plan.repairTarget === undefined) return { repair: undefined, refusals: [] };
+  try {
+    return { repair: await chooseRepair(job), refusals: [] };
+  } catch (error) {
+    job.signal.throwIfAborted();
+    if (isRedisFailure(error)) throw error;
+    return { repair: job.state.preview?.repair, refusals: [toProblem('', BOT_ITSELF, error)] };
+  }
 }

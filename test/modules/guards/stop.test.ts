@@ -1,19 +1,19 @@
 import { describe, expect, it } from '@jest/globals';
-import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
-import { requireSpare } from '../../../src/jobs/worker/restart-guard.ts';
-import type { Module } from '../../../src/modules/contract/module.ts';
+import { guardStop } from '../../../src/modules/shared/guards/stop.ts';
+import type { Module, Inspector } from '../../../src/modules/contract/module.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import * as k3sCluster from '../../modules/k3s/cluster.ts';
-import * as mariadbCluster from '../../modules/mariadb/cluster.ts';
-import * as postgresqlCluster from '../../modules/postgresql/cluster.ts';
-import * as proxysqlCluster from '../../modules/proxysql/cluster.ts';
-import * as rabbitmqCluster from '../../modules/rabbitmq/cluster.ts';
-import * as redisCluster from '../../modules/redis/cluster.ts';
+import { stub } from '../../helpers/stub.ts';
+import * as k3sCluster from '../k3s/cluster.ts';
+import * as mariadbCluster from '../mariadb/cluster.ts';
+import * as postgresqlCluster from '../postgresql/cluster.ts';
+import * as proxysqlCluster from '../proxysql/cluster.ts';
+import * as rabbitmqCluster from '../rabbitmq/cluster.ts';
+import * as redisCluster from '../redis/cluster.ts';
 
 type Cluster = Pick<typeof postgresqlCluster, 'buildInventory' | 'withFaults'>;
 type Fault = Parameters<Cluster['withFaults']>[number];
@@ -21,10 +21,10 @@ type Fault = Parameters<Cluster['withFaults']>[number];
 /** Makes a function that guards the restart of a host's service on this port, in a cluster with some faults. */
 function guardFor(module: Module, cluster: Cluster, port: number) {
   const inventory = cluster.buildInventory();
-  const context = { inventory } as WorkerContext;
   return (host: string, ...faults: Fault[]) => {
     const hosts = cluster.withFaults(...faults);
-    return requireSpare(context, module, { host, ports: [port] }, { results: module.assess(inventory, hosts), hosts });
+    const runChecks = () => Promise.resolve({ results: module.assess(inventory, hosts), hosts });
+    return guardStop(module, { host, ports: [port] }, stub<Inspector>({ inventory, runChecks }));
   };
 }
 

@@ -1,0 +1,17 @@
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
+import type { LogStore } from './run-log.ts';
+
+/** Returns the names that a module's checks have last found, such as `shop/api`. Returns none before the first check. */
+export async function readKnownNames({ redis, prefix }: LogStore, module: string): Promise<string[]> {
+  return (await withRedisErrors(redis.get(createKeys(prefix).knownNames(module))))?.match(/\S+/g) ?? [];
+}
+
+/** Replaces the names that a module's checks have found. */
+export async function saveKnownNames(
+  { redis, prefix }: LogStore,
+  module: string,
+  names: readonly string[],
+): Promise<void> {
+  await withRedisErrors(redis.set(createKeys(prefix).knownNames(module), [...new Set(names)].join(' ')));
+}

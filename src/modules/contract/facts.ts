@@ -1,0 +1,43 @@
+import * as z from 'zod';
+import { Release } from './apps.ts';
+import { NamedRepair } from './checks.ts';
+import { portsIn } from './services.ts';
+
+// A script reports facts as `::fact <key> <value>`. Most facts only mean something to the checks of the script's own module.
+// This file lists all facts that the engine and the guards react to.
+
+const Ports = z.string().transform(portsIn);
+const Flag = z.string().transform(() => true);
+
+/** What a script may say about its change when it runs in check mode. */
+export const PreviewFacts = z
+  .object({
+    /** The change stops what listens on these ports. A cluster that can't spare this node refuses the change. */
+    interrupts: Ports,
+    /** The change starts a node that will listen on these ports. A cluster refuses this if the node would harm its data. */
+    starts: Ports,
+    /** With `starts`, the name of a program that starts instead of the node itself, such as Sentinel. */
+    program: z.string(),
+    /** The change takes a serving node out of its cluster, so the run measures the outage. */
+    leaves: Flag,
+    /** The change reboots the host. */
+    reboots: Flag,
+    /** A deploy has found its node out of service, so the module's checks must say whether a deploy can help. */
+    'out-of-service': Flag,
+    /** Any one host can make the change, and the host with the lowest rank is chosen. */
+    rank: z.string().transform(Number),
+    /** The script's refusal ends the run instead of pausing it. */
+    final: Flag,
+  })
+  .partial();
+export type PreviewFacts = z.infer<typeof PreviewFacts>;
+
+/** True if a step has failed because someone else changed its target meanwhile. A rollback would undo their change. */
+export const isSuperseded = (facts: Readonly<Record<string, string>>): boolean => facts.outcome === 'replaced';
+
+/** True if the fact with this key is a line of a service's log. Such facts are kept for a day, and never in the run log. */
+export const isExcerpt = (key: string): boolean => /^log\.\d/.test(key);
+
+/** What a preview has chosen for its run. The approval covers these choices, and later steps get them from the run log. */
+export const Choices = z.object({ repair: NamedRepair, release: Release }).partial();
+export type Choices = z.infer<typeof Choices>;
