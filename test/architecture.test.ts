@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { MODULES } from '../src/modules/index.ts';
+import { STEP_KINDS } from '../src/modules/step-kinds.ts';
 import { findViolations, faultsOfSize, listImports, type SourceFile } from './helpers/architecture.ts';
 import { unprovenIn } from './modules/evaluation/rules.ts';
 import { allScripts } from './modules/evaluation/scripts.ts';
@@ -25,6 +26,13 @@ function sourceFiles(pattern: string): SourceFile[] {
         return [];
       }
     });
+}
+
+/** Returns each line that matches one of the patterns, after its file's path. */
+function listMatching(files: readonly SourceFile[], patterns: readonly RegExp[]): string[] {
+  return files.flatMap(({ path, text }) =>
+    text.split('\n').flatMap((line) => (patterns.some((pattern) => pattern.test(line)) ? `${path}: ${line}` : [])),
+  );
 }
 
 describe('the architecture', () => {
@@ -75,11 +83,31 @@ describe('the architecture', () => {
     expect(names.filter((name) => !index.includes(name))).toEqual([]);
   });
 
-  it('names no module in src/monitoring: a module says what is special about it', () => {
+  it.each(['src/jobs', 'src/monitoring'])('names no module in %s: a module says what is special about it', (folder) => {
     const names = MODULES.map(({ name }) => name).join('|');
-    // `Pick<…, 'inventory'>` names a property, and `role === 'k3s'` a role of the inventory.
-    const naming = new RegExp(`(?<!role === |Pick<.*)'(${names})'|_MODULE\\b(?<!PER_MODULE)|modules/(${names})/`);
-    expect(sourceFiles('src/monitoring').flatMap(({ path, text }) => (naming.test(text) ? path : []))).toEqual([]);
+    const naming = [
+      // `Pick<…, 'inventory'>` and `Store['redis']` name a property, and `role === 'k3s'` names a role of the inventory.
+      new RegExp(`(?<!role === |Pick<.*|\\w\\[)'(${names})'`),
+      new RegExp(`['\`](${names})/[\\w-]+\\.sh|modules/(${names})/`),
+      /_MODULE\b(?<!PER_MODULE)/,
+    ];
+    expect(listMatching(sourceFiles(folder), naming)).toEqual([]);
+  });
+
+  it("names no step in src/jobs, tests no command's name there, and imports nothing about apps or backups", () => {
+    const naming = [
+      /\b(?:id|step)(?: [!=]==|:) '[\w-]+'/,
+      /\bfind(?:Step|HostState)\([\w.]+, '/,
+      /\bplan\.verb [!=]== '|\.includes\((?:\w+\.)?plan\.verb\)/,
+      /contract\/(?:apps|backups)\.ts/,
+    ];
+    expect(listMatching(sourceFiles('src/jobs'), naming)).toEqual([]);
+  });
+
+  it('lets the engine tell no kinds of steps apart, except for scripts and checks', () => {
+    const others = Object.keys(STEP_KINDS).filter((kind) => kind !== 'script' && kind !== 'checks');
+    const engine = sourceFiles('src/jobs').filter(({ path }) => !path.startsWith('src/jobs/kinds/'));
+    expect(listMatching(engine, [new RegExp(`(?:kind [!=]==|case) '(?:${others.join('|')})'`)])).toEqual([]);
   });
 
   it('has no circle of imports', () => {

@@ -142,7 +142,8 @@ function trace({ context }: RunJob, state: RunState, what: string, { step, host 
 function traceRead(job: RunJob, state: RunState, next: ReadAction): void {
   if (next.do === 'run-checks') {
     const step = getStep(state, next.step);
-    if (step.kind === 'checks') trace(job, state, 'step started', { step, host: step.hosts?.join(' ') ?? 'all' });
+    const hosts = 'hosts' in step ? step.hosts : undefined;
+    trace(job, state, 'step started', { step, host: hosts?.join(' ') ?? 'all' });
     return;
   }
   const stage = listStages(state.plan).find(({ id }) => id === (next.do === 'preview' ? next.stage : next.host));

@@ -34,8 +34,8 @@ describe('the checks of a preview', () => {
     const log = { app: 'shop/api', text: 'connecting with hunter2' };
     const crashing = { check: 'pods', answer: 'fail' as const, value: '', text: 'shop/api crashes', log };
     const context = stub<WorkerContext>({ inventory: { hosts: [] } });
-    const { runChecks } = createInspector(context, new AbortController().signal);
-    const { results } = await runChecks({ ...chaos, probes: () => [], assess: () => [crashing] });
+    const inspector = createInspector(context, new AbortController().signal);
+    const { results } = await inspector.runChecks({ ...chaos, probes: () => [], assess: () => [crashing] });
     expect(results).toEqual([{ ...crashing, log: { app: 'shop/api', text: '' } }]);
   });
 });
