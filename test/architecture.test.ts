@@ -185,6 +185,7 @@ describe('the rules themselves', () => {
     ['a package loaded late', 'src/bot/app.ts', "const x = await import('node-ssh');"],
     ['src reaching into the sandbox', 'src/cli/main.ts', "import { x } from '../sandbox/demo.ts';"],
     ['the environment read outside config/', 'src/jobs/engine.ts', 'const home = process.env.HOME;'],
+    ["the machine's clock in a worker", 'src/jobs/engine.ts', 'const nowMs = Date.now();'],
     ['shell beside TypeScript', 'src/modules/redis/deploy.sh', ''],
     ['a presenter that tests a verb', 'src/presenters/run/plan.ts', "if (state.plan.verb === 'adopt') return [];"],
     ['a terminal that takes a verb from a plan', 'src/terminal/follow.ts', 'const { module, verb } = state.plan;'],

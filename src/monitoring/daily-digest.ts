@@ -9,7 +9,7 @@ import { openMessageRefs, type MessageRefs } from '../jobs/outbox/message-refs.t
 import { consume } from '../jobs/store/queues.ts';
 import type { LogStore } from '../jobs/store/run-log.ts';
 import type { Closer } from '../jobs/store/types.ts';
-import { syncSchedules, type Schedule } from './schedules.ts';
+import { msUntil, syncSchedules, type Schedule } from './schedules.ts';
 
 /** Days for which posts are remembered. */
 const DAYS_KEPT = 30;
@@ -46,7 +46,7 @@ function createScheduling(store: LogStore, time: DigestTime | undefined): () => 
     if (isWritten && time === undefined) return;
     await syncSchedules(store, 'digest', wanted, ({ pattern, tz, next = Infinity }) => {
       const isOurs = wanted.some(([, own]) => own.pattern === pattern && own.tz === tz);
-      return (isOurs || isWritten) && next - Date.now() <= AHEAD_MS_MAX;
+      return (isOurs || isWritten) && msUntil(next) <= AHEAD_MS_MAX;
     });
     isWritten = true;
   };

@@ -26,7 +26,7 @@ import { isRedisFailure } from '../jobs/store/redis.ts';
 import type { LogStore } from '../jobs/store/run-log.ts';
 import type { Closer } from '../jobs/store/types.ts';
 import { feed } from './alerts/feed.ts';
-import { syncSchedules, type Schedule } from './schedules.ts';
+import { msUntil, syncSchedules, type Schedule } from './schedules.ts';
 import { hetznerSource } from './sources/hetzner.ts';
 import { ROUND_SOURCES, sourceOfModule } from './sources/index.ts';
 import { RECHECK_PACE, type Round } from './sources/round.ts';
@@ -241,7 +241,7 @@ async function scheduleChecks(store: LogStore, own: readonly Monitored[]): Promi
   await syncSchedules(store, 'monitor', wanted, async ({ key, every = 0, next = 0 }) => {
     if (!monitored.some(({ module, everyMs }) => module === key && everyMs === every)) return false;
     // BullMQ goes by the clock of each machine. A job far in the future is fine while a worker with a fast clock takes it.
-    if (next - Date.now() <= 2 * every) return true;
+    if (msUntil(next) <= 2 * every) return true;
     await store.clock.sync();
     const latest = (await readLatestResults(store)).find(({ module }) => module === key);
     return latest !== undefined && Math.abs(store.clock.nowMs() - Date.parse(latest.at)) <= 2 * every;

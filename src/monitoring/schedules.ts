@@ -5,6 +5,9 @@ import type { LogStore } from '../jobs/store/run-log.ts';
 /** A job scheduler of BullMQ: its key, when it repeats, and the template of its jobs. */
 export type Schedule = Parameters<Queue['upsertJobScheduler']>;
 
+/** Returns the milliseconds until a scheduler's `next` job. BullMQ goes by each machine's clock, not by Redis's. */
+export const msUntil = (next: number): number => next - Date.now();
+
 /**
  * Removes the job schedulers of a queue that are not `isCurrent`, and adds the `wanted` schedulers that the queue then
  * lacks. A current scheduler is left alone, so that a restart doesn't postpone its next job.

@@ -83,6 +83,18 @@ const SLACK_CALLS = 'src/bot/delivery/slack-calls.ts';
 const POSTS_IN_SLACK =
   /\.chat\b|\.files\.\w*upload|filesUpload|\.apiCall\(|replace_original|\(\{[^{}]*\b(say|respond) *[,}]/i;
 
+const READS_MACHINE_CLOCK = /\bDate\.now\b|new Date\(\)|systemClock\.nowMs/;
+
+/** The only paths that may read this machine's clock, and why. All others use Redis's clock, which every process shares. */
+const WITH_MACHINE_CLOCK = {
+  'src/core/clock.ts': 'The watchdog needs a clock while Redis is down.',
+  'src/jobs/store/redis-clock.ts': 'It falls back to this clock until Redis has answered.',
+  'src/cli/': 'The recovery commands work without Redis.',
+  'src/ssh/known-hosts/write.ts': 'It compares the time with that of a local file.',
+  'src/terminal/text.ts': 'It only decides whether to print the day.',
+  'src/monitoring/schedules.ts': "It compares the time with BullMQ's, which is this machine's.",
+};
+
 /** Words that only this project's authors would understand. */
 const PRIVATE_WORDS =
   /workshop|material|heeded|woken|standstill|aftermath|\btold|told\b|who-?is-?meant|clearance|misuse/i;
@@ -165,6 +177,9 @@ export function findViolations(files: readonly SourceFile[]): string[] {
     if (findDepth(path) === -1) faults.push(`${path}: its folder is not in the tree`);
     if (text.includes('process.env') && !path.startsWith('src/config/')) {
       faults.push(`${path} reads process.env: only src/config/ does; take the value from a config`);
+    }
+    if (READS_MACHINE_CLOCK.test(text) && !Object.keys(WITH_MACHINE_CLOCK).some((start) => path.startsWith(start))) {
+      faults.push(`${path} reads this machine's clock: use nowMs() of the engine, or performance.now() for a duration`);
     }
     if (SHOWING_RUNS.test(path) && READS_VERB.some((pattern) => pattern.test(text))) {
       faults.push(`${path} tells runs apart by their command: let the command's presenter provide what differs`);

@@ -65,7 +65,7 @@ function withoutNames(patterns: readonly string[], names: readonly string[]): st
 
 /** Uses a directory as the lock: mkdir is atomic, also on a network file system. */
 async function lock(path: string): Promise<() => Promise<void>> {
-  const deadline = Date.now() + LOCK_WAIT_MS;
+  const deadline = performance.now() + LOCK_WAIT_MS;
   for (;;) {
     try {
       await mkdir(path);
@@ -78,7 +78,7 @@ async function lock(path: string): Promise<() => Promise<void>> {
       () => 0,
     );
     if (age > LOCK_STALE_MS) await rmdir(path).catch(() => undefined);
-    else if (Date.now() > deadline) throw busy(path);
+    else if (performance.now() > deadline) throw busy(path);
     else await delay(LOCK_POLL_MS);
   }
 }
