@@ -4,7 +4,7 @@ import { RunEvent } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
-import { readEnd } from '../store/run-log.ts';
+import { readLastSeq } from '../store/run-log.ts';
 import { firstBrokenEvent, isLinked, readWritten, type WrittenEvent } from '../store/verify-chain.ts';
 import { AuditLogBody, KEYBUZZ, openAuditLog, parseEnd, RunsEnded } from './audit-log.ts';
 
@@ -118,7 +118,7 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
   for (const run of await loggedRuns(store)) {
     // It may be a new run: its first event and its place in the list are one write.
     const isKnown = listed.has(run) || (await isListed(store, run));
-    if (!isKnown && (await readEnd(store, run)).seq > 0) {
+    if (!isKnown && (await readLastSeq(store, run)) > 0) {
       faults.push({ run, kind: 'not-listed', text: 'it has a log, but is missing from the list of runs' });
     }
   }
@@ -136,7 +136,8 @@ export async function verify(store: LogStore): Promise<Verified> {
   await inBatches(ids, async (run) => {
     const written = await readWritten(store, run);
     events += written.length;
-    if (RunEvent.safeParse(written.at(-1)).data?.body.type === 'run.ended') ended.push(run);
+    // The review of a break-glass run follows its end.
+    if (written.slice(-2).some((event) => RunEvent.safeParse(event).data?.body.type === 'run.ended')) ended.push(run);
     const broken = firstBrokenEvent(written);
     // It may have expired since it was listed.
     if (written.length === 0 && (auditLog.ends.has(run) || (await isListed(store, run))))
@@ -148,7 +149,7 @@ export async function verify(store: LogStore): Promise<Verified> {
   faults.push(...(await findMissingEnds(store, ended)), ...(await hiddenRuns(store, ids)));
   const listed = new Set(ids);
   for (const run of auditLog.ends.keys()) {
-    if (!listed.has(run) && (await readEnd(store, run)).seq === 0)
+    if (!listed.has(run) && (await readLastSeq(store, run)) === 0)
       faults.push({ run, kind: 'no-log', text: 'its log is missing, and so is its place in the list of runs' });
   }
   return {

@@ -16,8 +16,6 @@ export interface Keys {
   outbox: string;
   /** String with expiry: the worker that is advancing the run. */
   lease(runId: string): string;
-  /** Hash: run id -> when it was last enqueued (epoch ms of the queue's job). */
-  enqueued: string;
   /** List with expiry: commands that bots have sent to the workers, as JSON. */
   commands: string;
   /** String with expiry: a bot still waits for the command with this SHA-256. */
@@ -126,7 +124,6 @@ export function createKeys(prefix: string): Keys {
     open: at('open'),
     outbox: at('outbox'),
     lease: (runId) => at('run', runId, 'lease'),
-    enqueued: at('enqueued'),
     commands: at('interaction', 'commands'),
     commandWanted: (hash) => at('interaction', 'wanted', hash),
     replies: at('replies'),

@@ -1,24 +1,23 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Queue, QueueOptions, WorkerOptions } from 'bullmq';
+import type { Queue, WorkerOptions } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { sha256 } from '../../core/hash.ts';
-import { createKeys } from './keys.ts';
 import { withRedisErrors, openBlockingRedis, openRedis, requireReplicas } from './redis.ts';
 import type { Closer, Interaction } from './types.ts';
 
 /**
- * `advance`: runs for workers; `report` and `alert`: what bots have to report; `interaction`: what people did in Slack;
- * `monitor`: modules to check; `digest`: the daily digest.
+ * Workers consume `advance` (runs to continue) and `monitor` (modules to check). Bots consume `interaction` (what people
+ * did in Slack), `report` and `alert` (runs and alerts to post), and `digest` (the daily digest).
  */
 type QueueName = 'advance' | 'report' | 'alert' | 'interaction' | 'monitor' | 'digest';
 
-/** A day: longer than Slack could ever deliver the same interaction again. */
+/** A finished interaction is kept for a day, so that BullMQ ignores it if Slack delivers it again. */
 const INTERACTION_MEMORY_SECONDS = 24 * 3600;
 
 /** How long a dead consumer keeps its job. Shorter than BullMQ's 30 s, since all our handlers are idempotent. */
 const JOB_LOCK_MS = 10_000;
 const STALLED_CHECK_MS = 5_000;
-/** The same for the monitor, but shorter: BullMQ schedules its next job only when this one starts. */
+/** The monitor's times are shorter, because BullMQ schedules its next job only when the current one starts. */
 const MONITOR_LOCK_MS = 4_000;
 const MONITOR_STALLED_CHECK_MS = 2_000;
 
@@ -29,35 +28,26 @@ const MONITOR_STALLED_CHECK_MS = 2_000;
  */
 const CLOSE_MS = 5_000;
 
-/** Records when a run is enqueued, unless ARGV[3] is no longer the recorded time. Returns 1 when recorded. */
-const NOTE = `
-if ARGV[3] and (redis.call('HGET', KEYS[1], ARGV[1]) or '') ~= ARGV[3] then return 0 end
-redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
-return 1`;
-
+/** Adds jobs to the queues. Every method throws ExternalError when Redis doesn't respond. */
 export interface Queues {
+  /** Wakes a worker for the run, unless a job for that run is already waiting. */
+  enqueue(runId: string): Promise<void>;
   /**
-   * Enqueues the run for a worker; with `lastEnqueued` from `notQueued` only if nobody has done so since. Every job
-   * gets its own id: BullMQ ignores an add whose id is active or failed.
+   * Lets `enqueue` add a job for the run again. A worker calls this as soon as it has the run's job. Otherwise a dead
+   * worker's job would keep the run from the other workers until BullMQ finds that the job has stalled.
    */
-  enqueue(runId: string, lastEnqueued?: string): Promise<void>;
+  markDequeued(runId: string): Promise<void>;
   /** True when a process consumes `advance`. */
   hasWorker(): Promise<boolean>;
-  /**
-   * Those of these runs that are not in the queue, each with the time it was last enqueued. The queue is first in,
-   * first out: a run that was enqueued before the oldest job has left it. Forgets all other runs, so pass every run
-   * that may be enqueued.
-   */
-  notQueued(runIds: readonly string[]): Promise<Map<string, string>>;
-  /** Enqueues a report of the run. Several become one, and one that comes during a report follows it. */
+  /** Asks a bot to report the run. Waiting requests are merged, and a request during a report causes one more report. */
   report(runId: string): Promise<void>;
-  /** The same for an alert. */
+  /** Asks a bot to report the alert. Requests are merged as they are for runs. */
   reportAlert(id: string): Promise<void>;
-  /** Drops reports that have waited this long, as they do without a bot. The next bot finds them in the outboxes. */
+  /** Drops reports that have waited for `ageMs`, which happens without a bot. The next bot finds them in the outboxes. */
   dropReports(ageMs: number): Promise<void>;
-  /** Loads BullMQ: otherwise the first interaction waits for it, longer than an ack to Slack may take. */
+  /** Loads BullMQ. Otherwise the first interaction would wait for that, longer than an ack to Slack may take. */
   prepareInteractions(): Promise<void>;
-  /** Durable once it resolves; the same key is stored once. */
+  /** Stores the interaction durably, unless one with the same key is already stored. */
   persistInteraction(interaction: Interaction): Promise<void>;
   close(): Promise<void>;
 }
@@ -69,19 +59,13 @@ async function dropWaiting(queues: readonly Promise<Queue>[], ageMs: number): Pr
   }
 }
 
-/** The producing side. Jobs have 1 attempt by default: the sweeps decide what is retried, and when, not the queue. */
+/** Connects to the queues. A job has one attempt by default, because the sweeps add the job again if it is still needed. */
 export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
   const connection = openRedis(endpoint);
-  const { enqueued } = createKeys(prefix);
   const opened = new Map<QueueName, Promise<Queue>>();
   async function open(name: QueueName): Promise<Queue> {
     const { Queue } = await import('./bullmq.ts');
-    const removeOnComplete = name === 'interaction' ? { age: INTERACTION_MEMORY_SECONDS } : true;
-    const queue = new Queue(name, {
-      connection,
-      prefix: `{${prefix}}`,
-      defaultJobOptions: { attempts: 1, removeOnComplete, removeOnFail: { count: 500 } },
-    } satisfies QueueOptions);
+    const queue = new Queue(name, { connection, prefix: `{${prefix}}`, defaultJobOptions: { attempts: 1 } });
     queue.on('error', () => undefined);
     return queue;
   }
@@ -95,25 +79,13 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
     await withRedisErrors(queue.add(name, { id }, { deduplication: { id, keepLastIfActive: true } }));
   }
   return {
-    async enqueue(runId, lastEnqueued) {
-      const advance = await getQueue('advance');
-      // Recorded first, so that a sweep in between does not enqueue the run a second time.
-      const timestamp = Date.now();
-      const expected = lastEnqueued === undefined ? [] : [lastEnqueued];
-      if ((await withRedisErrors(connection.eval(NOTE, 1, enqueued, runId, timestamp, ...expected))) === 0) return;
-      await withRedisErrors(advance.add('advance', { runId }, { timestamp }));
+    async enqueue(runId) {
+      await withRedisErrors((await getQueue('advance')).add('advance', { runId }, { deduplication: { id: runId } }));
+    },
+    async markDequeued(runId) {
+      await withRedisErrors((await getQueue('advance')).removeDeduplicationKey(runId));
     },
     hasWorker: async () => (await withRedisErrors((await getQueue('advance')).getWorkersCount())) > 0,
-    async notQueued(runIds) {
-      const advance = await getQueue('advance');
-      const newest = await withRedisErrors(connection.hgetall(enqueued));
-      const [oldest] = await withRedisErrors(advance.getJobs(['waiting'], 0, 0, true));
-      const known = new Set(runIds);
-      const others = Object.keys(newest).filter((runId) => !known.has(runId));
-      if (others.length > 0) await withRedisErrors(connection.hdel(enqueued, ...others));
-      const times = runIds.map((runId): [string, string] => [runId, newest[runId] ?? '']);
-      return new Map(times.filter(([, time]) => oldest === undefined || Number(time) < oldest.timestamp));
-    },
     report: (runId) => enqueueReport('report', runId),
     reportAlert: (id) => enqueueReport('alert', id),
     dropReports: (ageMs) => dropWaiting([getQueue('report'), getQueue('alert')], ageMs),
@@ -148,21 +120,20 @@ interface Consumer<T> {
 }
 
 /**
- * Consumes a queue in this process. Jobs of a dead process are handed out again, except for `advance`, where the sweep
- * enqueues the run anew, and `monitor`, where the next check comes soon anyway.
+ * Consumes a queue in this process. BullMQ hands the jobs of a dead process out again, so `handle` must be idempotent.
+ * Returns a function that stops consuming, and waits for the jobs in progress.
  */
 export async function openConsumer<T>(endpoint: RedisEndpoint, prefix: string, consumer: Consumer<T>): Promise<Closer> {
   const { Worker } = await import('./bullmq.ts');
   const connection = openBlockingRedis(endpoint);
   const isMonitor = consumer.name === 'monitor';
-  const isRedelivered = consumer.name !== 'advance' && !isMonitor;
   const options: WorkerOptions = {
     connection,
     prefix: `{${prefix}}`,
     concurrency: consumer.concurrency,
     lockDuration: isMonitor ? MONITOR_LOCK_MS : JOB_LOCK_MS,
     stalledInterval: isMonitor ? MONITOR_STALLED_CHECK_MS : STALLED_CHECK_MS,
-    maxStalledCount: isRedelivered ? 1_000 : 0,
+    maxStalledCount: 1_000,
     removeOnComplete: consumer.name === 'interaction' ? { age: INTERACTION_MEMORY_SECONDS } : { count: 0 },
     removeOnFail: { count: 500 },
   };
@@ -187,7 +158,7 @@ export async function openConsumer<T>(endpoint: RedisEndpoint, prefix: string, c
   return () => (closing ??= close());
 }
 
-/** The same, without waiting until it is open. */
+/** Like `openConsumer`, but returns before BullMQ has been loaded. */
 export function consume<T>(endpoint: RedisEndpoint, prefix: string, consumer: Consumer<T>): Closer {
   const opened = openConsumer(endpoint, prefix, consumer);
   return async () => (await opened)();

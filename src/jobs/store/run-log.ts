@@ -63,21 +63,20 @@ export async function readEvents(store: LogStore, runId: string): Promise<RunEve
   return (await readEntries(store, runId, 1)).map((entry) => parseEntry(runId, entry));
 }
 
-/** The newest entry of a log: its number, and whether it is the run's end. */
-interface LogEnd {
-  /** 0: the log is empty. */
-  seq: number;
-  isEnded: boolean;
+/** Returns the sequence number of the log's newest event, or 0 if the run has no log. */
+export async function readLastSeq({ redis, prefix }: LogStore, runId: string): Promise<number> {
+  const [newest] = await withRedisErrors(redis.xrevrange(createKeys(prefix).log(runId), '+', '-', 'COUNT', 1));
+  return newest === undefined ? 0 : Number.parseInt(newest[0], 10);
 }
 
-/** Reads only the newest entry, without validating it. */
-export async function readEnd(store: LogStore, runId: string): Promise<LogEnd> {
-  const [newest] = await withRedisErrors(
-    store.redis.xrevrange(createKeys(store.prefix).log(runId), '+', '-', 'COUNT', 1),
-  );
-  if (newest === undefined) return { seq: 0, isEnded: false };
-  const event = parseJson(newest[1][1]) as { body?: { type?: string } } | null | undefined;
-  return { seq: Number.parseInt(newest[0], 10), isEnded: event?.body?.type === 'run.ended' };
+/**
+ * True if the run has a log and is no longer among the open runs. The newest event can't tell, because the review of a
+ * break-glass run follows its end.
+ */
+export async function hasEnded(store: LogStore, runId: string): Promise<boolean> {
+  // The log is read first, because a run's first event and its place among the open runs are one write.
+  if ((await readLastSeq(store, runId)) === 0) return false;
+  return (await withRedisErrors(store.redis.zscore(createKeys(store.prefix).open, runId))) === null;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type { RedisEndpoint } from '../../config/index.ts';
+import { repeat } from '../../core/repeat.ts';
 import { enterEnds } from '../audit/audit-log.ts';
 import { acquireLease, tryClaim } from '../locks/lease.ts';
 import { lockNames } from '../locks/names.ts';
@@ -8,55 +9,48 @@ import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { openConsumer } from '../store/queues.ts';
 import { withRedisErrors } from '../store/redis.ts';
-import { readEnd } from '../store/run-log.ts';
+import { hasEnded, readLastSeq } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
 import { advance } from './advance.ts';
 
-/** Advances the run under its lease; again if something was appended between the last read and the release. */
+/** Advances the run while this worker holds its lease. Does nothing if another worker holds the lease. */
 async function advanceUnderLease(context: WorkerContext, runId: string, stop: AbortSignal): Promise<void> {
   const { store, worker, leaseMs } = context;
-  for (;;) {
-    const lease = await acquireLease(store.redis, createKeys(store.prefix).lease(runId), worker, leaseMs);
-    if (lease === undefined) return;
-    let seen: number;
-    try {
-      const signal = AbortSignal.any([stop, lease.signal]);
-      // Every host in progress adds a listener, and Node warns of a leak above ten.
-      setMaxListeners(0, signal);
-      seen = await advance(context, runId, signal);
-    } finally {
-      await lease.release();
-    }
-    const end = await readEnd(store, runId);
-    if (end.seq === seen || end.isEnded) return;
-  }
+  const lease = await acquireLease(store.redis, createKeys(store.prefix).lease(runId), worker, leaseMs);
+  if (lease === undefined) return;
+  const signal = AbortSignal.any([stop, lease.signal]);
+  // Every host in progress adds a listener, and Node warns of a leak above ten.
+  setMaxListeners(0, signal);
+  const seen = await advance(context, runId, signal).finally(() => lease.release());
+  // The job of an event that came just before the release has found the lease taken, and has done nothing.
+  if ((await readLastSeq(store, runId)) !== seen) await advanceUnderLease(context, runId, stop);
 }
 
-/** Only one worker sweeps at a time: the first one keeps the others out for this share of the interval. */
+/** Only one worker sweeps at a time. The first worker keeps the others out for this share of the interval. */
 const SWEEP_SHARE = 0.8;
 
 /**
- * Enqueues every unfinished run that no worker is advancing, except those that wait for people. Runs that are still in
- * the queue are skipped: otherwise each sweep would add all of them again.
+ * Enqueues every open run that is due and has no lease. That continues the runs of dead workers, and runs whose job was
+ * lost. A run that waits for people is not due until its approval needs a reminder or expires.
  */
 async function sweepRuns({ store, queues }: WorkerContext): Promise<void> {
   const keys = createKeys(store.prefix);
   await store.clock.sync();
   const due = await withRedisErrors(store.redis.zrangebyscore(keys.open, '-inf', store.clock.nowMs()));
   if (due.length === 0) return;
-  const idle = [...(await queues.notQueued(due))];
-  if (idle.length === 0) return;
-  const leases = await withRedisErrors(store.redis.mget(idle.map(([runId]) => keys.lease(runId))));
-  for (const [index, [runId, lastEnqueued]] of idle.entries())
-    if (leases[index] === null) await queues.enqueue(runId, lastEnqueued);
+  const leases = await withRedisErrors(store.redis.mget(due.map((runId) => keys.lease(runId))));
+  await Promise.all(due.filter((_, index) => leases[index] === null).map((runId) => queues.enqueue(runId)));
 }
 
-/** Releases the locks of ended runs, and their places in queues: a worker may die between taking one and logging it. */
+/**
+ * Releases the locks of ended runs, and their places in the locks' queues. A worker may die after it has taken a lock
+ * and before it has logged that, and then the run ends without releasing the lock.
+ */
 async function sweepLocks(context: WorkerContext): Promise<void> {
   const { store, locks, queues, modules } = context;
   const heads = lockNames(modules).map(async (lock) => ({ lock, run: (await locks.queue(lock))[0] ?? '', fence: 0 }));
   for (const { lock, run, fence } of [...(await Promise.all(heads)), ...(await locks.list())]) {
-    if (run === '' || !(await readEnd(store, run)).isEnded) continue;
+    if (run === '' || !(await hasEnded(store, run))) continue;
     for (const waiting of await locks.release(run, [lock], [{ lock, number: fence }])) await queues.enqueue(waiting);
   }
 }
@@ -72,50 +66,40 @@ async function sweep(context: WorkerContext, sweepMs: number): Promise<void> {
 
 export interface WorkerOptions {
   endpoint: RedisEndpoint;
-  /** Runs advanced at the same time by this process. */
+  /** How many runs this process advances at the same time. */
   concurrency: number;
   sweepMs: number;
 }
 
 /**
- * Starts advancing runs. The closer doesn't stop work on hosts: another worker, or this one after a restart, continues
- * the run.
+ * Starts advancing runs, and returns a function that stops this. Stopping doesn't end work on hosts. Another worker, or
+ * this worker after a restart, continues each run.
  */
 export async function startAdvancing(
   context: WorkerContext,
   { endpoint, concurrency, sweepMs }: WorkerOptions,
 ): Promise<Closer> {
   const stop = new AbortController();
-  const active = new Set<Promise<void>>();
-
-  async function handle({ runId }: { runId: string }): Promise<void> {
-    const advancing = advanceUnderLease(context, runId, stop.signal);
-    active.add(advancing);
-    try {
-      await advancing;
-    } catch (error) {
-      if (!stop.signal.aborted) throw error;
-    } finally {
-      active.delete(advancing);
-    }
-  }
-
-  const close = await openConsumer(endpoint, context.store.prefix, {
+  const warnUnlessStopped = (what: string) => (error: unknown) => {
+    if (!stop.signal.aborted) context.warn(what, error);
+  };
+  const stopConsuming = await openConsumer<{ runId: string }>(endpoint, context.store.prefix, {
     name: 'advance',
     concurrency,
-    handle,
-    failed: (error) => context.warn('could not continue a run', error),
+    async handle({ runId }) {
+      await context.queues.markDequeued(runId);
+      await advanceUnderLease(context, runId, stop.signal);
+    },
+    failed: warnUnlessStopped('could not continue a run'),
   });
-  const timer = setInterval(() => {
-    sweep(context, sweepMs).catch((error: unknown) => {
-      if (!stop.signal.aborted) context.warn('could not look for waiting runs', error);
-    });
-  }, sweepMs);
+  const stopSweeping = repeat(
+    sweepMs,
+    () => sweep(context, sweepMs),
+    warnUnlessStopped('could not look for waiting runs'),
+  );
   const stopPruning = startPruning(context, sweepMs);
   return async () => {
-    clearInterval(timer);
     stop.abort();
-    await Promise.all([close(), stopPruning()]);
-    await Promise.allSettled(active);
+    await Promise.all([stopConsuming(), stopSweeping(), stopPruning()]);
   };
 }
