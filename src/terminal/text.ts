@@ -94,7 +94,8 @@ export function formatTable(rows: readonly (readonly string[])[], style: Style):
 /** The style for an output stream. */
 export function detectStyle(output: NodeJS.WriteStream): Style {
   return {
-    columns: output.isTTY ? output.columns : Infinity,
+    // If apt has no terminal itself, it gives the package's scripts one with 0 columns.
+    columns: output.isTTY && output.columns > 0 ? output.columns : Infinity,
     isColour: output.isTTY && output.hasColors(),
     timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   };
