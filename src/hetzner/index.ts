@@ -1,4 +1,4 @@
-import type { DesiredCloud, FenceWork, PowerWork, ProjectWork } from '../modules/contract/cloud.ts';
+import type { DesiredCloud, PowerOffWork, PowerWork, ProjectWork } from '../modules/contract/cloud.ts';
 import { readActivity, type Activity, type ActivityCursor } from './activity.ts';
 import {
   describeTargetChange,
@@ -18,9 +18,16 @@ import {
   type CloudPreview,
 } from './describe-changes.ts';
 import { describeRecord, recordActions, applyRecords, type RecordAction } from './dns.ts';
-import { previewFence, applyFence, type FencePreconditions } from './fence.ts';
+import { previewPowerOff, applyPowerOff, type PowerOffPreconditions } from './power-off.ts';
 import type { CloudCheck } from './findings.ts';
-import { findServer, previewPower, applyPower, type Boot, type PowerPreconditions, type PowerNote } from './power.ts';
+import {
+  findServer,
+  previewPower,
+  applyPower,
+  type Boot,
+  type PowerPreconditions,
+  type PowerCheckpoint,
+} from './power.ts';
 import { estimateRequestsLeft } from './rate-limit.ts';
 import { findObstacles, reconcile } from './reconcile.ts';
 import { resolve } from './resolve-ids.ts';
@@ -40,14 +47,18 @@ export interface Hetzner {
   apply(work: ProjectWork, preconditions: BalancerPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
   /** The server's status, such as `running` or `off`. Throws RefusedError when no server matches. */
   readPower(server: Pick<PowerWork, 'host' | 'address'>, signal: AbortSignal): Promise<string>;
-  /** `seen`: the host's current boot, and the note of an earlier attempt. */
-  previewPower(work: PowerWork, seen: { boot?: Boot; note?: PowerNote }, signal: AbortSignal): Promise<CloudPreview>;
+  /** `seen`: the host's current boot, and the checkpoint of an earlier attempt. */
+  previewPower(
+    work: PowerWork,
+    seen: { boot?: Boot; checkpoint?: PowerCheckpoint },
+    signal: AbortSignal,
+  ): Promise<CloudPreview>;
   /** Runs the power action at most once, also when it is resumed, and waits for the host. Throws RefusedError, too. */
   power(work: PowerWork, preconditions: PowerPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
   /** `boot`: the host's current boot, if it is reachable after all. */
-  previewFence(work: FenceWork, boot: Boot | undefined, signal: AbortSignal): Promise<CloudPreview>;
+  previewPowerOff(work: PowerOffWork, boot: Boot | undefined, signal: AbortSignal): Promise<CloudPreview>;
   /** Powers a lost host off and verifies that it is off. Throws RefusedError, too. */
-  fence(work: FenceWork, preconditions: FencePreconditions, signal: AbortSignal): Promise<CloudChange[]>;
+  powerOff(work: PowerOffWork, preconditions: PowerOffPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
 }
 
 function previewReconcile(
@@ -153,12 +164,13 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
     readPower: async (server, signal) => (await withApi(signal, (api) => findServer(api, server))).status,
     previewPower: (work, seen, signal) => withApi(signal, (api) => previewPower(api, work, seen)),
     power: (work, preconditions, signal) => withApi(signal, (api) => applyPower(api, work, preconditions, settings)),
-    previewFence: (work, boot, signal) => withApi(signal, (api) => previewFence(api, work, boot)),
-    fence: (work, preconditions, signal) => withApi(signal, (api) => applyFence(api, work, preconditions, settings)),
+    previewPowerOff: (work, boot, signal) => withApi(signal, (api) => previewPowerOff(api, work, boot)),
+    powerOff: (work, preconditions, signal) =>
+      withApi(signal, (api) => applyPowerOff(api, work, preconditions, settings)),
   };
 }
 
 export type { HetznerSettings } from './client.ts';
 export type { CloudChange, CloudPreview } from './describe-changes.ts';
 export { HetznerError, isLost } from './errors.ts';
-export type { Boot, PowerNote } from './power.ts';
+export type { Boot, PowerCheckpoint } from './power.ts';

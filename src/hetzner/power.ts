@@ -15,7 +15,7 @@ export interface Boot {
 }
 
 /** Stored before the first request, so that another worker can tell what has happened since. */
-export interface PowerNote {
+export interface PowerCheckpoint {
   /** Decided only once: a server that was off must not be reset after we have turned it on. */
   action: PowerAction;
   /** ID of the server's latest action; 0 if it had none. */
@@ -29,10 +29,13 @@ export interface PowerNote {
 export interface PowerPreconditions extends Preconditions {
   /** The host's current boot; undefined if it is unreachable. */
   boot: () => Promise<Boot | undefined>;
-  /** The note of an earlier attempt. */
-  noted: PowerNote | undefined;
-  /** Stores the note if the change is approved and there is none yet. Returns the stored one, if any. */
-  note: (note: PowerNote, change: CloudChange) => Promise<{ note: PowerNote; isOurs: boolean } | undefined>;
+  /** The checkpoint that an earlier attempt has stored. */
+  earlier: PowerCheckpoint | undefined;
+  /** Stores the checkpoint if the change is approved and there is none yet. Returns the stored checkpoint. */
+  saveCheckpoint: (
+    checkpoint: PowerCheckpoint,
+    change: CloudChange,
+  ) => Promise<{ checkpoint: PowerCheckpoint; isOurs: boolean } | undefined>;
   nowMs: () => number;
   /** Give up on a host that has been unreachable for this long. */
   silentMs: number;
@@ -80,33 +83,34 @@ function actionFor({ status }: ServerAnswer): PowerAction {
 function describePower(
   { address }: PowerWork,
   { id }: ServerAnswer,
-  { action, boot }: Pick<PowerNote, 'action' | 'boot'>,
+  { action, boot }: Pick<PowerCheckpoint, 'action' | 'boot'>,
 ): CloudChange {
   const unreachable = action === 'poweron' ? 'off' : 'unreachable over SSH';
   const now = boot === '' ? unreachable : `boot ${boot}`;
   return { kind: action, target: `server ${id}`, detail: `${ACTIONS[action].effect} (${address}, ${now})` };
 }
 
-/** True if the host has rebooted since the note. If its boot ID was unknown then, its uptime decides. */
-function hasRebooted(boot: Boot | undefined, note: PowerNote, nowMs: number): boolean {
+/** True if the host has rebooted since the checkpoint. If its boot ID was unknown then, its uptime decides. */
+function hasRebooted(boot: Boot | undefined, checkpoint: PowerCheckpoint, nowMs: number): boolean {
   if (boot === undefined) return false;
   // The server was off, so any boot is a new one.
-  const isKnown = note.boot !== '' || note.action === 'poweron';
-  return isKnown ? boot.id !== note.boot : (boot.uptimeSeconds + 1) * 1000 < nowMs - note.atMs;
+  const isKnown = checkpoint.boot !== '' || checkpoint.action === 'poweron';
+  return isKnown ? boot.id !== checkpoint.boot : (boot.uptimeSeconds + 1) * 1000 < nowMs - checkpoint.atMs;
 }
 
-/** No changes if the host has already rebooted since the note. */
+/** No changes if the host has already rebooted since the checkpoint. */
 export async function previewPower(
   api: ApiSession,
   work: PowerWork,
-  { boot, note }: { boot?: Boot; note?: PowerNote },
+  { boot, checkpoint }: { boot?: Boot; checkpoint?: PowerCheckpoint },
 ): Promise<CloudPreview> {
   const server = await findServer(api, work);
-  const wasDone = note !== undefined && note.boot !== '' && boot !== undefined && boot.id !== note.boot;
+  const wasDone =
+    checkpoint !== undefined && checkpoint.boot !== '' && boot !== undefined && boot.id !== checkpoint.boot;
   const notes = [`Server ${server.id} (${work.address}) is ${server.status}`, ...work.partOf];
   if (wasDone) return { changes: [], notes, obstacles: [] };
   const obstacles = [];
-  const action = note?.action ?? actionFor(server);
+  const action = checkpoint?.action ?? actionFor(server);
   if (action !== 'poweron' && server.status !== 'running') {
     const fix =
       server.status === 'off'
@@ -114,11 +118,11 @@ export async function previewPower(
         : 'Check the server in the Hetzner Console.';
     obstacles.push({ reason: `Server ${server.id} is ${server.status}, not running`, fix });
   }
-  if (boot !== undefined && note === undefined && action === 'poweron') {
+  if (boot !== undefined && checkpoint === undefined && action === 'poweron') {
     const fix = 'Find out which machine uses its address with `status lb`.';
     obstacles.push({ reason: `${work.host} is reachable over SSH, although its server is off`, fix });
   }
-  const seen = note ?? { action, boot: boot?.id ?? '' };
+  const seen = checkpoint ?? { action, boot: boot?.id ?? '' };
   return { changes: [describePower(work, server, seen)], notes, obstacles };
 }
 
@@ -126,31 +130,31 @@ type PowerContext = PowerPreconditions &
   Pick<HetznerSettings, 'announce'> & { work: PowerWork; server: ServerAnswer; retryMs: number };
 
 /** Stores the state before the first request, so that a restarted worker does not reboot the host again. */
-async function writeNote(api: ApiSession, { boot, note, nowMs, server, work }: PowerContext) {
+async function writeCheckpoint(api: ApiSession, { boot, saveCheckpoint, nowMs, server, work }: PowerContext) {
   const [newest] = await fetchActions(api, server.id);
   const now = await boot();
   const own = { action: actionFor(server), newestAction: newest?.id ?? 0, boot: now?.id ?? '', atMs: nowMs() };
   const change = describePower(work, server, own);
-  const noted = await note(own, change);
-  // No note was stored, so the next attempt starts over.
-  if (noted === undefined) throw unapproved(work.host, change);
-  return noted;
+  const saved = await saveCheckpoint(own, change);
+  // No checkpoint was stored, so the next attempt starts over.
+  if (saved === undefined) throw unapproved(work.host, change);
+  return saved;
 }
 
 /**
- * Retries until Hetzner lists a successful action newer than the note, or the host has rebooted. A request with a lost
+ * Retries until Hetzner lists a successful action newer than the checkpoint, or the host has rebooted. A request with a lost
  * response may still arrive, also one from a worker that crashed, so it waits for that before it sends another. Returns
  * false if the host rebooted without an action of ours.
  */
 async function waitUntilDone(
   api: ApiSession,
   context: PowerContext,
-  note: PowerNote,
+  checkpoint: PowerCheckpoint,
   isOurs: boolean,
 ): Promise<boolean> {
   const { work, server, retryMs, timeoutMs } = context;
-  const { command: wanted, request } = ACTIONS[note.action];
-  const change = describePower(work, server, note);
+  const { command: wanted, request } = ACTIONS[checkpoint.action];
+  const change = describePower(work, server, checkpoint);
   const startMs = performance.now();
   const settlingMs = SETTLING_PAUSES * retryMs;
   let retryAtMs = isOurs ? startMs : startMs + settlingMs;
@@ -160,16 +164,16 @@ async function waitUntilDone(
     const isLast = performance.now() - startMs > timeoutMs;
     const actions = await fetchActions(api, server.id);
     const newActions = actions.filter(
-      ({ id, command, status }) => id > note.newestAction && command === wanted && status !== 'error',
+      ({ id, command, status }) => id > checkpoint.newestAction && command === wanted && status !== 'error',
     );
     if (newActions.some(({ status }) => status === 'success')) return true;
-    if (newActions.length === 0 && hasRebooted(await context.boot(), note, context.nowMs())) return false;
+    if (newActions.length === 0 && hasRebooted(await context.boot(), checkpoint, context.nowMs())) return false;
     const isSettling = newActions.length === 0 && performance.now() < retryAtMs;
     if (newActions.length === 0 && !isSettling) {
       if (!(await context.isApproved(change))) throw unapproved(work.host, change);
       await context.announce?.({ server: server.id, command: wanted, after: actions[0]?.id ?? 0 });
       problem = await catchTransient(() =>
-        api.act(({ servers }) => servers.actions[ACTIONS[note.action].method](validateId(server.id))),
+        api.act(({ servers }) => servers.actions[ACTIONS[checkpoint.action].method](validateId(server.id))),
       );
       if (problem === undefined) return true;
       retryAtMs = isLost(problem) ? performance.now() + settlingMs : 0;
@@ -183,16 +187,16 @@ async function waitUntilDone(
 }
 
 /** Waits until the host has rebooted: Hetzner's action succeeds as soon as the signal is sent. */
-async function waitForReboot(api: ApiSession, context: PowerContext, note: PowerNote): Promise<void> {
+async function waitForReboot(api: ApiSession, context: PowerContext, checkpoint: PowerCheckpoint): Promise<void> {
   const { work, retryMs, silentMs, timeoutMs } = context;
-  const { request } = ACTIONS[note.action];
+  const { request } = ACTIONS[checkpoint.action];
   const startMs = performance.now();
   let lastAnswerMs = startMs;
   for (let pauseMs = retryMs; ; pauseMs = backOff(pauseMs)) {
     const pollMs = performance.now();
     const [isLast, isUnreachable] = [pollMs - startMs > timeoutMs, pollMs - lastAnswerMs > silentMs];
     const boot = await context.boot();
-    if (hasRebooted(boot, note, context.nowMs())) return;
+    if (hasRebooted(boot, checkpoint, context.nowMs())) return;
     const nowMs = performance.now();
     if (boot !== undefined) lastAnswerMs = nowMs;
     const seconds = Math.round((nowMs - startMs) / 1000);
@@ -226,9 +230,11 @@ export async function applyPower(
   { retryMs, announce }: Pick<HetznerSettings, 'retryMs' | 'announce'>,
 ): Promise<CloudChange[]> {
   const context: PowerContext = { ...preconditions, work, retryMs, announce, server: await findServer(api, work) };
-  const { note, isOurs } =
-    preconditions.noted === undefined ? await writeNote(api, context) : { note: preconditions.noted, isOurs: false };
-  const isDone = await waitUntilDone(api, context, note, isOurs);
-  if (isDone) await waitForReboot(api, context, note);
-  return isDone ? [describePower(work, context.server, note)] : [];
+  const { checkpoint, isOurs } =
+    preconditions.earlier === undefined
+      ? await writeCheckpoint(api, context)
+      : { checkpoint: preconditions.earlier, isOurs: false };
+  const isDone = await waitUntilDone(api, context, checkpoint, isOurs);
+  if (isDone) await waitForReboot(api, context, checkpoint);
+  return isDone ? [describePower(work, context.server, checkpoint)] : [];
 }

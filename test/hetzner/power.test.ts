@@ -7,7 +7,7 @@ import {
   openHetzner,
   type Boot,
   type CloudChange,
-  type PowerNote,
+  type PowerCheckpoint,
 } from '../../src/hetzner/index.ts';
 import type { PowerWork } from '../../src/modules/contract/cloud.ts';
 import { startProject, until, type TestProject } from './project.ts';
@@ -30,7 +30,7 @@ let machine: { boot: Boot | undefined; downs: number; isStuck: boolean };
 /** Reported by the machine after a reboot. */
 let uptimeSeconds: number;
 /** Stored outside the workers. */
-let memory: { note: PowerNote | undefined };
+let memory: { checkpoint: PowerCheckpoint | undefined };
 
 function simulatePower(server: string, what: Power): void {
   if (server !== 'redis-02') return;
@@ -45,7 +45,7 @@ function simulatePower(server: string, what: Power): void {
 beforeEach(async () => {
   machine = { boot: { id: randomUUID(), uptimeSeconds: 5_000 }, downs: 0, isStuck: false };
   uptimeSeconds = 0;
-  memory = { note: undefined };
+  memory = { checkpoint: undefined };
   project = await startProject({ onPower: simulatePower });
 });
 
@@ -67,13 +67,13 @@ function attempt(
     timeoutMs,
     silentMs,
     nowMs: Date.now,
-    noted: memory.note,
+    earlier: memory.checkpoint,
     boot: () => Promise.resolve(machine.boot),
-    note: async (own: PowerNote) => {
+    saveCheckpoint: async (own: PowerCheckpoint) => {
       const mayWrite = await isApproved();
-      const isOurs = mayWrite && memory.note === undefined;
-      if (isOurs) memory.note = own;
-      return memory.note === undefined ? undefined : { note: memory.note, isOurs };
+      const isOurs = mayWrite && memory.checkpoint === undefined;
+      if (isOurs) memory.checkpoint = own;
+      return memory.checkpoint === undefined ? undefined : { checkpoint: memory.checkpoint, isOurs };
     },
   };
   return project.hetzner.power(work, preconditions, signal);
@@ -134,7 +134,7 @@ describe('a hard reboot', () => {
     project.sandbox.fault({ kind: '423', method: 'POST', path: 'reset', times: 2 });
     await attempt();
     expect(machine.downs).toBe(1);
-    memory.note = undefined;
+    memory.checkpoint = undefined;
     project.sandbox.fault({ kind: '423', method: 'POST', path: 'reset', times: Infinity });
     await expect(attempt(HARD, { timeoutMs: 100 })).rejects.toThrow('423 locked');
     expect(machine.downs).toBe(1);
@@ -142,7 +142,7 @@ describe('a hard reboot', () => {
 
   it('is continued by the next worker, wherever the first one crashed, and happens once', async () => {
     for (const path of ['/servers', 'actions?', 'actions/reset', '/actions/']) {
-      memory.note = undefined;
+      memory.checkpoint = undefined;
       const [downs, stop] = [machine.downs, new AbortController()];
       const endFault = project.sandbox.disturb((asked) => {
         const isMeant = path === 'actions?' ? asked.path.endsWith('/actions') : asked.path.includes(path);
@@ -163,8 +163,8 @@ describe('a hard reboot', () => {
     expect(machine.downs).toBe(1);
   });
 
-  it('sends no request if the host has rebooted by itself since the note', async () => {
-    memory.note = { action: 'reset', newestAction: 0, boot: randomUUID(), atMs: Date.now() };
+  it('sends no request if the host has rebooted by itself since the checkpoint', async () => {
+    memory.checkpoint = { action: 'reset', newestAction: 0, boot: randomUUID(), atMs: Date.now() };
     expect(await attempt()).toEqual([]);
     expect(sent()).toEqual([]);
   });
@@ -173,8 +173,8 @@ describe('a hard reboot', () => {
     await expect(attempt(HARD, { isApproved: () => Promise.resolve(false) })).rejects.toThrow(
       'has changed since the approval',
     );
-    // No note, so the next attempt starts over.
-    expect([sent(), memory.note]).toEqual([[], undefined]);
+    // No checkpoint, so the next attempt starts over.
+    expect([sent(), memory.checkpoint]).toEqual([[], undefined]);
   });
 
   it('fails if the host does not come back, and only waits when it is resumed', async () => {
@@ -241,7 +241,7 @@ describe('a hard reboot of a running server', () => {
     expect(changes).toMatchObject([{ kind: 'reset', detail }]);
     expect(await attempt(HARD)).toEqual(changes);
     expect(machine.downs).toBe(1);
-    expect(memory.note).toMatchObject({ action: 'reset', boot: '' });
+    expect(memory.checkpoint).toMatchObject({ action: 'reset', boot: '' });
   });
 
   it('does not mistake a host that was only unreachable for a rebooted one', async () => {

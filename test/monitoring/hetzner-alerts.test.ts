@@ -101,7 +101,7 @@ describe('actions at Hetzner', () => {
     const work = { host: 'db-master-01', address: '10.0.0.120', ports: [], partOf: [], instead: '' };
     project.sandbox.fault({ kind: '423', method: 'POST' });
     project.sandbox.fault({ kind: 'lost', method: 'POST' });
-    await hetzner.fence(
+    await hetzner.powerOff(
       { do: 'fence', ...work, bootScript: { script: '', scriptHash: '' } },
       { isApproved: () => Promise.resolve(true), openPorts: () => Promise.resolve([]), timeoutMs: 20_000 },
       NEVER,

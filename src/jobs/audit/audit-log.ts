@@ -131,9 +131,9 @@ async function* readPages(redis: LogStore['redis'], key: string): AsyncGenerator
   }
 }
 
-/** Parses a note of `ends`; none if it is malformed. */
-export function parseEnd(note: string): RunsEnded['runs'] {
-  const [, run, seq, hash, expiry] = /^(\S+) (\d+) ([0-9a-f]{64})(?: (\d+))?$/.exec(note) ?? [];
+/** Parses a member of the set `ends`. Returns no run if the member is malformed. */
+export function parseEnd(member: string): RunsEnded['runs'] {
+  const [, run, seq, hash, expiry] = /^(\S+) (\d+) ([0-9a-f]{64})(?: (\d+))?$/.exec(member) ?? [];
   if (run === undefined || hash === undefined) return [];
   return [{ run, seq: Number(seq), hash, ...(expiry === undefined ? {} : { expiresMs: Number(expiry) }) }];
 }
@@ -181,7 +181,7 @@ export function openAuditLog({ redis, prefix, clock, replicated }: Omit<LogStore
       if (interaction !== undefined && (await idempotency.isKnown(interaction))) return 'repeated';
       const proposed = await propose();
       if (proposed === undefined) {
-        if (interaction !== undefined) await idempotency.note(interaction);
+        if (interaction !== undefined) await idempotency.remember(interaction);
         return 'done';
       }
       if ((await write(last, proposed, interaction)) === 0) continue;
@@ -211,10 +211,10 @@ const ENDS_AT_ONCE = 200;
 export async function enterEnds(store: LogStore): Promise<void> {
   const { ends: key } = createKeys(store.prefix);
   await openAuditLog(store).enter(async () => {
-    const notes = await withRedisErrors(store.redis.srandmember(key, ENDS_AT_ONCE));
-    if (notes.length === 0) return undefined;
-    // Malformed notes are removed, too: they would come up in every sweep.
-    const runs = notes.flatMap(parseEnd);
-    return { body: { type: 'runs.ended', runs }, effect: { key, command: 'SREM', args: notes } };
+    const members = await withRedisErrors(store.redis.srandmember(key, ENDS_AT_ONCE));
+    if (members.length === 0) return undefined;
+    // Malformed members are removed, too: they would come up in every sweep.
+    const runs = members.flatMap(parseEnd);
+    return { body: { type: 'runs.ended', runs }, effect: { key, command: 'SREM', args: members } };
   });
 }

@@ -30,7 +30,7 @@ async function countRefusal({ redis, prefix }: LogStore, person: string): Promis
 /** Adds an entry to the audit log, once per interaction. Throws ExternalError when Redis does not answer. */
 export async function recordEntry(store: LogStore, entry: AuditRecord, interaction: string): Promise<void> {
   // The reason may be gone when it comes again, and it must not decide what the person has not seen.
-  await openIdempotencyKeys(store).note(interaction);
+  await openIdempotencyKeys(store).remember(interaction);
   const isLimited = entry.type === 'command.refused' && entry.via !== 'terminal';
   const { id, isAssistant } = entry.person;
   const number = isLimited ? await countRefusal(store, isAssistant ? `assistant:${id}` : id) : 0;

@@ -101,9 +101,9 @@ async function verifyAuditLog(store: LogStore) {
 /** An audit log that was cut or deleted still has an intact chain, but lacks the ends of runs. */
 async function findMissingEnds(store: LogStore, ended: readonly string[]): Promise<AuditFault[]> {
   const missing = new Set(ended);
-  // In this order: a sweep may move a note to the audit log meanwhile.
-  const notes = await withRedisErrors(store.redis.smembers(createKeys(store.prefix).ends));
-  for (const { run } of notes.flatMap(parseEnd)) missing.delete(run);
+  // The set `ends` is read first, because a sweep may move its members to the audit log meanwhile.
+  const members = await withRedisErrors(store.redis.smembers(createKeys(store.prefix).ends));
+  for (const { run } of members.flatMap(parseEnd)) missing.delete(run);
   for await (const { body } of openAuditLog(store).written()) {
     for (const { run } of RunsEnded.safeParse(body).data?.runs ?? []) missing.delete(run);
   }

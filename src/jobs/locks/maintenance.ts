@@ -52,9 +52,9 @@ export function openMaintenanceLocks(
     },
     async unlock(lock, person, interaction) {
       const holder = await findHolder(lock);
-      if (holder === undefined) return idempotency.note(interaction);
+      if (holder === undefined) return idempotency.remember(interaction);
       if (holder.run !== '' || holder.ownerId !== person.id) {
-        await idempotency.note(interaction);
+        await idempotency.remember(interaction);
         throw heldBySomeoneElse(holder);
       }
       const waiting = await locks.releaseHolder(holder, interaction);

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { watchProcessPause } from '../../core/process-pause.ts';
 import type { CloudChange, CloudPreview } from '../../hetzner/index.ts';
-import type { FenceWork } from '../../modules/contract/cloud.ts';
+import type { PowerOffWork } from '../../modules/contract/cloud.ts';
 import { readBoot } from './power.ts';
 import { requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
@@ -31,17 +31,17 @@ export async function acceptsConnections(host: string, port: number, signal: Abo
 /** Previews turning off the host. Throws like `Hetzner`. */
 export async function previewFence(
   context: WorkerContext,
-  work: FenceWork,
+  work: PowerOffWork,
   signal: AbortSignal,
 ): Promise<CloudPreview> {
   const project = requireProject(context);
-  return project.previewFence(work, await readBoot(context, work, signal), signal);
+  return project.previewPowerOff(work, await readBoot(context, work, signal), signal);
 }
 
 /** Turns off the host, or confirms that it is off. Throws like `Hetzner`. */
 export async function performFence(
   context: WorkerContext,
-  work: FenceWork,
+  work: PowerOffWork,
   preconditions: { isApproved: (change: CloudChange) => Promise<boolean>; timeoutMs: number },
   signal: AbortSignal,
 ): Promise<CloudChange[]> {
@@ -52,5 +52,5 @@ export async function performFence(
     signal.throwIfAborted();
     return ports.filter((_, at) => open[at]);
   }
-  return requireProject(context).fence(work, { ...preconditions, openPorts }, signal);
+  return requireProject(context).powerOff(work, { ...preconditions, openPorts }, signal);
 }

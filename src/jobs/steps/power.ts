@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { createRedact } from '../../core/secret.ts';
-import type { Boot, CloudChange, CloudPreview, PowerNote } from '../../hetzner/index.ts';
+import type { Boot, CloudChange, CloudPreview, PowerCheckpoint } from '../../hetzner/index.ts';
 import type { PowerWork } from '../../modules/contract/cloud.ts';
 import { runRead } from '../../ssh/index.ts';
 import { collectFacts } from './checks.ts';
@@ -10,8 +10,8 @@ import { requireProject, getSshTarget, type WorkerContext } from './worker-conte
 /** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
 const ASK_SECONDS = 10;
 
-/** A note as stored in the log; `by` is the worker that wrote it. */
-const StoredNote = z.object({
+/** A checkpoint as stored in the log; `by` is the worker that wrote it. */
+const StoredCheckpoint = z.object({
   action: z.enum(['reset', 'poweron']),
   newestAction: z.coerce.number().int().nonnegative(),
   boot: z.string(),
@@ -53,8 +53,8 @@ export async function readBoot(context: WorkerContext, work: Booting, signal: Ab
   return data === undefined ? undefined : { id: data.boot, uptimeSeconds: data.uptime };
 }
 
-function readNote(written: Readonly<Record<string, string>> | undefined) {
-  return written === undefined ? undefined : StoredNote.parse(written);
+function readCheckpoint(written: Readonly<Record<string, string>> | undefined) {
+  return written === undefined ? undefined : StoredCheckpoint.parse(written);
 }
 
 /** Previews the power action. Throws like `Hetzner`. */
@@ -65,8 +65,8 @@ export async function previewPower(
   signal: AbortSignal,
 ): Promise<CloudPreview> {
   const boot = await readBoot(context, work, signal);
-  const note = readNote(written);
-  const seen = { ...(boot === undefined ? {} : { boot }), ...(note === undefined ? {} : { note }) };
+  const checkpoint = readCheckpoint(written);
+  const seen = { ...(boot && { boot }), ...(checkpoint && { checkpoint }) };
   return requireProject(context).previewPower(work, seen, signal);
 }
 
@@ -79,13 +79,13 @@ export async function performPower(
 ): Promise<CloudChange[]> {
   const { worker: by, unreachableMs: silentMs, store } = context;
   const nowMs = () => store.clock.nowMs();
-  async function note(own: PowerNote, change: CloudChange) {
+  async function saveCheckpoint(own: PowerCheckpoint, change: CloudChange) {
     const atMs = Math.round(own.atMs);
     const written = { ...own, newestAction: `${own.newestAction}`, atMs: `${atMs}`, by };
-    const kept = readNote(await writeNote(written, change));
-    return kept === undefined ? undefined : { note: kept, isOurs: kept.by === by && kept.atMs === atMs };
+    const kept = readCheckpoint(await writeNote(written, change));
+    return kept === undefined ? undefined : { checkpoint: kept, isOurs: kept.by === by && kept.atMs === atMs };
   }
   const boot = () => readBoot(context, work, signal);
-  const preconditions = { ...rest, boot, note, noted: readNote(written), nowMs, silentMs };
+  const preconditions = { ...rest, boot, saveCheckpoint, earlier: readCheckpoint(written), nowMs, silentMs };
   return requireProject(context).power(work, preconditions, signal);
 }

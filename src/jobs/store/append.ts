@@ -28,7 +28,7 @@ export interface LogStore {
  * fails before the first entry or not at all, since it checks its memory when a script starts, and the numbers rise.
  * KEYS: log, runs, open, outbox, runs of this verb and module, unreviewed, ends, retention, and changes if it is one.
  * ARGV: previous hash, run id, requested-at ms, due ms or '' (ended), whether it needs a review (1, 0 or ''), for an
- * ended run its note in `ends` and when to compress it, then seq, event JSON and hash of each event. Returns 2 when the
+ * ended run its member of `ends` and when to compress it, then seq, event JSON and hash of each event. Returns 2 when the
  * run had no unreported events before, otherwise 1.
  */
 const APPEND = `
@@ -75,7 +75,7 @@ function isListedAsChange({ plan, previewOnly, proposal, approval }: RunState): 
   return !previewOnly && plan.steps.some(isChange) && (proposal === undefined || approval !== undefined);
 }
 
-/** The run's note in `ends`; empty until it has ended. */
+/** The run's member of the set `ends`, which is empty until the run has ended. */
 function formatEnd(state: RunState): string {
   const { runId, seq, head, endedAt } = state;
   return endedAt === undefined ? '' : `${runId} ${seq} ${head} ${findExpiry(state, Date.parse(endedAt)) ?? ''}`.trim();

@@ -16,7 +16,7 @@ interface IdempotencyKeys {
   key(interaction: string): string;
   isKnown(interaction: string): Promise<boolean>;
   /** Remembers an interaction that changes nothing. */
-  note(interaction: string): Promise<void>;
+  remember(interaction: string): Promise<void>;
   /** Does the work and remembers the interaction if it is refused: the reason may be gone when it comes again. */
   rememberRefusal<T>(interaction: string, work: () => Promise<T>): Promise<T>;
 }
@@ -24,18 +24,18 @@ interface IdempotencyKeys {
 /** Every method throws ExternalError when Redis does not answer. */
 export function openIdempotencyKeys({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): IdempotencyKeys {
   const key = (interaction: string) => createKeys(prefix).idempotency(interaction);
-  const note = async (interaction: string) => {
+  const remember = async (interaction: string) => {
     await withRedisErrors(redis.set(key(interaction), '1', 'EX', IDEMPOTENCY_SECONDS));
   };
   return {
     key,
-    note,
+    remember,
     isKnown: async (interaction) => (await withRedisErrors(redis.exists(key(interaction)))) === 1,
     async rememberRefusal(interaction, work) {
       try {
         return await work();
       } catch (error) {
-        if (error instanceof RefusedError || error instanceof CommandError) await note(interaction);
+        if (error instanceof RefusedError || error instanceof CommandError) await remember(interaction);
         throw error;
       }
     },

@@ -81,7 +81,8 @@ export type PowerWork = z.infer<typeof PowerWork>;
  * Turn a lost host off for good, so that it can't serve while another takes its place. It is done only when Hetzner reports
  * the server as off and nothing accepts connections at its address any more.
  */
-export const FenceWork = z.object({
+export const PowerOffWork = z.object({
+  /** Stored plans have this name. Everywhere else, a fence is the fencing token of a lock. */
   do: z.literal('fence'),
   ...PowerWork.pick({ host: true, address: true, partOf: true, bootScript: true }).shape,
   /** Ports of its services; like SSH's, they must be closed in the end. */
@@ -89,7 +90,7 @@ export const FenceWork = z.object({
   /** Shown to people while the host still answers: what to do instead. */
   instead: z.string(),
 });
-export type FenceWork = z.infer<typeof FenceWork>;
+export type PowerOffWork = z.infer<typeof PowerOffWork>;
 
 /** A step's work on one load balancer, DNS zone or server, whose name takes the place of a host's. */
 export const CloudWork = z.discriminatedUnion('do', [
@@ -106,12 +107,12 @@ export const CloudWork = z.discriminatedUnion('do', [
   /** Write DNS records, if their zone is in our project. */
   z.object({ do: z.literal('records'), zone: z.string(), records: z.array(DesiredRecord) }),
   PowerWork,
-  FenceWork,
+  PowerOffWork,
 ]);
 export type CloudWork = z.infer<typeof CloudWork>;
 
 /** Work that compares desired and current state until they match, so repeating it is harmless. */
-export type ProjectWork = Exclude<CloudWork, PowerWork | FenceWork>;
+export type ProjectWork = Exclude<CloudWork, PowerWork | PowerOffWork>;
 
 /** Takes the place of a host's name for answers from Hetzner's API. */
 export const HETZNER = 'hetzner';

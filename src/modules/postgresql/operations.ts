@@ -3,7 +3,7 @@ import { listGating } from '../contract/checks.ts';
 import { writeProbeTasks } from '../shared/define-cluster.ts';
 import { clusterInputs } from '../shared/inputs.ts';
 import { findProbeHost, type Site } from '../shared/roles.ts';
-import { checksStep, fenceStep, TEST, type ScriptTask, type Task } from '../shared/steps.ts';
+import { checksStep, powerOffStep, TEST, type ScriptTask, type Task } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
 import { ENTRY_PORTS, PATRONI_PORT } from './ports.ts';
 
@@ -54,7 +54,7 @@ export function replaceLostPrimary({ servers, proxies }: ClusterSite, host?: str
   if (lost === undefined) return [];
   const remaining = servers.filter((server) => server !== lost);
   return [
-    fenceStep('postgresql', lost, [ENTRY_PORTS.write, PATRONI_PORT]),
+    powerOffStep('postgresql', lost, [ENTRY_PORTS.write, PATRONI_PORT]),
     {
       id: 'promote',
       title: 'Promote the most recent replica',

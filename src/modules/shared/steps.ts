@@ -84,7 +84,7 @@ export function hetznerStep(step: Omit<HetznerStep, 'kind' | 'places' | 'targets
 }
 
 /** Turns off the host of a lost primary. It is done once these ports are closed. The planner adds what else the host is part of. */
-export function fenceStep(module: string, { name, privateIp }: Host, ports: number[]): HetznerStep {
+export function powerOffStep(module: string, { name, privateIp }: Host, ports: number[]): HetznerStep {
   return hetznerStep({
     id: 'fence',
     title: 'Power off the lost primary',

@@ -64,7 +64,7 @@ function decisionMethods(store: AlertStore, logs: LogStore): Pick<Alerts, 'ackno
       const found = await find(store, name);
       if (found.silence === undefined) {
         if (await idempotency.isKnown(interaction)) return found;
-        await idempotency.note(interaction);
+        await idempotency.remember(interaction);
         throw new RefusedError(`${name} is not silenced.`, { code: 'KEYBUZZ_NOT_SILENCED', fix: LIST_ALERTS });
       }
       const { state } = await store.apply(found.subject, { type: 'unsilence', at: now(), person }, interaction);

@@ -142,7 +142,7 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
       if (isRepeated) return { state: before, events: [], changed: undefined };
       const reduced = reduceAlerts(before, input);
       const isSame = reduced.state === before;
-      if (isSame && interaction !== undefined) await idempotency.note(interaction);
+      if (isSame && interaction !== undefined) await idempotency.remember(interaction);
       if (isSame) return reduced;
       if (!(await write(store, { version, before, interaction }, reduced))) continue;
       if (reduced.changed !== undefined) enqueue(reduced.changed.id);

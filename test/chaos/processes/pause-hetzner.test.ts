@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, expect, it } from '@jest/globals';
 import { validateId, openApiSession } from '../../../src/hetzner/client.ts';
-import type { Boot, CloudChange, PowerNote } from '../../../src/hetzner/index.ts';
+import type { Boot, CloudChange, PowerCheckpoint } from '../../../src/hetzner/index.ts';
 import { ServerAnswer } from '../../../src/hetzner/schemas.ts';
-import type { FenceWork, PowerWork, ProjectWork } from '../../../src/modules/contract/cloud.ts';
+import type { PowerOffWork, PowerWork, ProjectWork } from '../../../src/modules/contract/cloud.ts';
 import { pauseProcess } from '../../helpers/process-pause.ts';
 import { desiredCloud, buildReconcileWork, startProject, type TestProject } from '../../hetzner/project.ts';
 
@@ -14,7 +14,7 @@ const PROCESS_PAUSE_MS = 1_500;
 const HOST = { host: 'redis-02', address: '10.0.0.124', partOf: [] };
 const BOOT_SCRIPT = { script: 'base/boot-id.sh', scriptHash: '' };
 const REBOOT: PowerWork = { do: 'power', ...HOST, bootScript: BOOT_SCRIPT };
-const FENCE: FenceWork = { do: 'fence', ...HOST, ports: [], bootScript: BOOT_SCRIPT, instead: '' };
+const POWER_OFF: PowerOffWork = { do: 'fence', ...HOST, ports: [], bootScript: BOOT_SCRIPT, instead: '' };
 
 let project: TestProject;
 afterEach(async () => {
@@ -46,9 +46,9 @@ function reboot(
     timeoutMs,
     silentMs,
     nowMs: Date.now,
-    noted: undefined,
+    earlier: undefined,
     boot: () => Promise.resolve((boots.length > 1 ? boots.shift() : boots[0])?.()),
-    note: (note: PowerNote) => Promise.resolve({ note, isOurs: true }),
+    saveCheckpoint: (checkpoint: PowerCheckpoint) => Promise.resolve({ checkpoint, isOurs: true }),
   };
   return project.hetzner.power(REBOOT, preconditions, NEVER);
 }
@@ -68,7 +68,7 @@ describe('after a pause of the process during a request, there is one more attem
       pauseProcess(PROCESS_PAUSE_MS);
       return said;
     };
-    // The first two replies come before the note and before the request.
+    // The first two replies come before the checkpoint and before the request.
     expect(await reboot([() => before, () => before, late, () => after], limits)).toMatchObject([{ kind: 'reset' }]);
   });
 
@@ -115,11 +115,11 @@ describe('after a pause of the process during a request, there is one more attem
     project = await startProject();
     const asked = loseFirst('POST', 'poweroff');
     const preconditions = { isApproved, timeoutMs: LIMIT_MS, openPorts: () => Promise.resolve([]) };
-    expect(await project.hetzner.fence(FENCE, preconditions, NEVER)).toMatchObject([{ kind: 'poweroff' }]);
+    expect(await project.hetzner.powerOff(POWER_OFF, preconditions, NEVER)).toMatchObject([{ kind: 'poweroff' }]);
     expect(asked()).toBe(2);
   });
 
-  it('to check that a fenced server accepts no connections', async () => {
+  it('to check that a powered-off server accepts no connections', async () => {
     project = await startProject();
     project.sandbox.server('redis-02').status = 'off';
     const answers = [[22], []];
@@ -127,7 +127,9 @@ describe('after a pause of the process during a request, there is one more attem
       if (answers.length === 2) pauseProcess(PROCESS_PAUSE_MS);
       return Promise.resolve(answers.shift() ?? []);
     };
-    expect(await project.hetzner.fence(FENCE, { isApproved, timeoutMs: LIMIT_MS, openPorts }, NEVER)).toEqual([]);
+    expect(await project.hetzner.powerOff(POWER_OFF, { isApproved, timeoutMs: LIMIT_MS, openPorts }, NEVER)).toEqual(
+      [],
+    );
   });
 
   it('to create a load balancer', async () => {

@@ -41,7 +41,7 @@ describe('the audit, on a real Redis', () => {
   let asked = 0;
   async function start(module: string): Promise<string> {
     const plan = buildPlan([changeStep('install', ['redis-01'])], { module, title: `deploy ${module}` });
-    const { type, ...body } = requested(plan) as Extract<ReturnType<typeof requested>, { type: 'run.requested' }>;
+    const { type, ...body } = requested(plan);
     expect(type).toBe('run.requested');
     return (await engine.startRun({ ...body, interaction: `asked-${(asked += 1)}` })).state.runId;
   }
@@ -178,7 +178,7 @@ describe('the audit, on a real Redis', () => {
       expect(await redis.smembers(createKeys(prefix).ends)).toEqual([]);
     });
 
-    it('enters the others when one note is malformed', async () => {
+    it('enters the others when one end is malformed', async () => {
       const run = await ended();
       await redis.sadd(createKeys(prefix).ends, 'whatever');
       await enterEnds(base.store);

@@ -3,12 +3,12 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { FaultKind } from '../../sandbox/hetzner/index.ts';
 import { HetznerError, isLost, type Boot, type CloudChange } from '../../src/hetzner/index.ts';
-import type { FenceWork } from '../../src/modules/contract/cloud.ts';
+import type { PowerOffWork } from '../../src/modules/contract/cloud.ts';
 import { startProject, type TestProject } from './project.ts';
 
 const NEVER = new AbortController().signal;
 const HOST = 'db-master-01';
-const FENCE: FenceWork = {
+const POWER_OFF: PowerOffWork = {
   do: 'fence',
   host: HOST,
   address: '10.0.0.120',
@@ -45,7 +45,7 @@ interface More {
   signal?: AbortSignal;
 }
 
-function fence(more: More = {}): Promise<CloudChange[]> {
+function powerOff(more: More = {}): Promise<CloudChange[]> {
   const { signal = NEVER, ...others } = more;
   const preconditions = {
     isApproved: () => Promise.resolve(true),
@@ -53,12 +53,12 @@ function fence(more: More = {}): Promise<CloudChange[]> {
     openPorts: () => Promise.resolve(machine.isOn || machine.isElsewhere ? [22, 5432] : []),
     ...others,
   };
-  return project.hetzner.fence(FENCE, preconditions, signal);
+  return project.hetzner.powerOff(POWER_OFF, preconditions, signal);
 }
 
-const preview = (boot?: Boot) => project.hetzner.previewFence(FENCE, boot, NEVER);
+const preview = (boot?: Boot) => project.hetzner.previewPowerOff(POWER_OFF, boot, NEVER);
 
-describe('the preview of a fence', () => {
+describe('the preview of a power-off', () => {
   it('shows the server, its address and its role, and changes nothing', async () => {
     const { changes, notes, obstacles } = await preview();
     const detail = 'power off and keep off, data not yet on disk is lost (10.0.0.120)';
@@ -83,14 +83,14 @@ describe('the preview of a fence', () => {
   it('refuses a server with another address', async () => {
     server().privateNet = [];
     await expect(preview()).rejects.toThrow(`${HOST} has no private address at Hetzner`);
-    await expect(fence()).rejects.toThrow(`${HOST} has no private address at Hetzner`);
+    await expect(powerOff()).rejects.toThrow(`${HOST} has no private address at Hetzner`);
     expect(sent()).toEqual([]);
   });
 });
 
-describe('a fence', () => {
+describe('a power-off', () => {
   it('succeeds once the action has finished, the status is off and the address is unreachable', async () => {
-    expect(await fence()).toMatchObject([{ kind: 'poweroff', target: `server ${server().id}` }]);
+    expect(await powerOff()).toMatchObject([{ kind: 'poweroff', target: `server ${server().id}` }]);
     expect([server().status, machine.isOn]).toEqual(['off', false]);
     expect(sent()).toEqual([`/servers/${server().id}/actions/poweroff`]);
   });
@@ -98,15 +98,15 @@ describe('a fence', () => {
   it('sends no request if the server is off, but still checks its address', async () => {
     server().status = 'off';
     machine.isOn = false;
-    expect(await fence()).toEqual([]);
+    expect(await powerOff()).toEqual([]);
     expect(sent()).toEqual([]);
     machine.isElsewhere = true;
-    await expect(fence({ timeoutMs: 50 })).rejects.toThrow('10.0.0.120 still accepts connections on port 22, 5432');
+    await expect(powerOff({ timeoutMs: 50 })).rejects.toThrow('10.0.0.120 still accepts connections on port 22, 5432');
   });
 
   it('waits until the address is unreachable', async () => {
     const answers = [[22, 5432], [5432], []];
-    await fence({ openPorts: () => Promise.resolve(answers.shift() ?? []) });
+    await powerOff({ openPorts: () => Promise.resolve(answers.shift() ?? []) });
     expect(answers).toEqual([]);
   });
 
@@ -115,27 +115,27 @@ describe('a fence', () => {
       server().status = 'running';
       return Promise.resolve([]);
     };
-    await expect(fence({ openPorts })).rejects.toThrow('was started again (it is running)');
+    await expect(powerOff({ openPorts })).rejects.toThrow('was started again (it is running)');
   });
 
   it('is refused if the server has changed since the approval', async () => {
     const isApproved = () => Promise.resolve(false);
-    await expect(fence({ isApproved })).rejects.toThrow('has changed since the approval');
+    await expect(powerOff({ isApproved })).rejects.toThrow('has changed since the approval');
     expect([sent(), machine.isOn]).toEqual([[], true]);
   });
 
   it('is retried after a failed action, and fails if that keeps happening', async () => {
     project.sandbox.fault({ kind: 'action-error', method: 'POST', path: 'poweroff' });
-    await fence();
+    await powerOff();
     expect([sent().length, machine.isOn]).toEqual([2, false]);
     server().status = 'running';
     project.sandbox.fault({ kind: 'action-error', method: 'POST', path: 'poweroff', times: Infinity });
-    await expect(fence({ timeoutMs: 1 })).rejects.toThrow("Hetzner's action stop_server failed");
+    await expect(powerOff({ timeoutMs: 1 })).rejects.toThrow("Hetzner's action stop_server failed");
   });
 
   it('has an unknown outcome if no request gets through', async () => {
     project.sandbox.fault({ kind: 'cut', method: 'POST', path: 'poweroff', times: Infinity });
-    const error: unknown = await fence({ timeoutMs: 1 }).catch((one: unknown) => one);
+    const error: unknown = await powerOff({ timeoutMs: 1 }).catch((one: unknown) => one);
     expect(error instanceof HetznerError && isLost(error)).toBe(true);
     expect(machine.isOn).toBe(true);
   });
@@ -149,9 +149,9 @@ describe('a fence', () => {
         if (asked.path.includes(path)) stop.abort(new Error('died'));
         return undefined;
       });
-      await expect(fence({ signal: stop.signal })).rejects.toThrow('died');
+      await expect(powerOff({ signal: stop.signal })).rejects.toThrow('died');
       endFault();
-      await fence();
+      await powerOff();
       expect([path, server().status, machine.isOn]).toEqual([path, 'off', false]);
     }
   });
@@ -172,7 +172,7 @@ describe('a fence', () => {
           const kind = path.endsWith('/actions/poweroff') ? left.shift() : undefined;
           return kind === 'none' ? undefined : kind;
         });
-        const outcome = await fence({ timeoutMs: isElsewhere ? 40 : 20_000 }).then(
+        const outcome = await powerOff({ timeoutMs: isElsewhere ? 40 : 20_000 }).then(
           () => 'ok',
           () => 'not ok',
         );

@@ -1,4 +1,4 @@
-import type { FenceWork } from '../modules/contract/cloud.ts';
+import type { PowerOffWork } from '../modules/contract/cloud.ts';
 import { backOff, refuse, unapproved, type Preconditions, catchTransient } from './apply.ts';
 import { validateId, type HetznerSettings, type ApiSession } from './client.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
@@ -6,39 +6,43 @@ import type { HetznerError } from './errors.ts';
 import { fetchActions, findServer, type Boot } from './power.ts';
 import type { ServerAnswer } from './schemas.ts';
 
-export interface FencePreconditions extends Preconditions {
+export interface PowerOffPreconditions extends Preconditions {
   /** The ports that still accept connections at the host's address. */
   openPorts: () => Promise<number[]>;
 }
 
-/** Not fenced in any other state, such as `initializing`, `migrating` or `deleting`. */
-const FENCEABLE: readonly string[] = ['running', 'starting', 'stopping', 'off', 'unknown'];
+/** A server is not powered off in any other state, such as `initializing`, `migrating` or `deleting`. */
+const STOPPABLE: readonly string[] = ['running', 'starting', 'stopping', 'off', 'unknown'];
 
-function describeFence({ address }: FenceWork, { id }: ServerAnswer): CloudChange {
+function describePowerOff({ address }: PowerOffWork, { id }: ServerAnswer): CloudChange {
   const detail = `power off and keep off, data not yet on disk is lost (${address})`;
   return { kind: 'poweroff', target: `server ${id}`, detail };
 }
 
-/** A host that is reachable over SSH is an obstacle: it needs no fencing. No change if the server is off already. */
-export async function previewFence(api: ApiSession, work: FenceWork, boot: Boot | undefined): Promise<CloudPreview> {
+/** Previews the power-off, which is no change if the server is off. A host that is reachable over SSH is an obstacle. */
+export async function previewPowerOff(
+  api: ApiSession,
+  work: PowerOffWork,
+  boot: Boot | undefined,
+): Promise<CloudPreview> {
   const server = await findServer(api, work);
   const notes = [`Server ${server.id} (${work.address}) is ${server.status}`, ...work.partOf];
   const obstacles = [];
   if (boot !== undefined) {
     obstacles.push({ reason: `${work.host} is reachable over SSH, so it is not lost`, fix: work.instead });
   }
-  if (!FENCEABLE.includes(server.status)) {
+  if (!STOPPABLE.includes(server.status)) {
     const fix = 'Check the server in the Hetzner Console.';
     obstacles.push({ reason: `Can't power off server ${server.id} while it is ${server.status}`, fix });
   }
-  return { changes: server.status === 'off' ? [] : [describeFence(work, server)], notes, obstacles };
+  return { changes: server.status === 'off' ? [] : [describePowerOff(work, server)], notes, obstacles };
 }
 
-type FenceContext = FencePreconditions &
-  Pick<HetznerSettings, 'announce'> & { work: FenceWork; retryMs: number; startMs: number };
+type PowerOffContext = PowerOffPreconditions &
+  Pick<HetznerSettings, 'announce'> & { work: PowerOffWork; retryMs: number; startMs: number };
 
 /** Retries until the server is off and has no running action. Returns the changes made. */
-async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<CloudChange[]> {
+async function waitUntilOff(api: ApiSession, context: PowerOffContext): Promise<CloudChange[]> {
   const { work, retryMs, startMs, timeoutMs } = context;
   const changes: CloudChange[] = [];
   let problem: HetznerError | undefined;
@@ -57,7 +61,7 @@ async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<Clo
     }
     isLast = performance.now() - startMs > timeoutMs;
     if (!isBusy) {
-      const change = describeFence(work, server);
+      const change = describePowerOff(work, server);
       if (!(await context.isApproved(change))) throw unapproved(work.host, change);
       changes[0] = change;
       await context.announce?.({ server: server.id, command: 'stop_server', after: actions[0]?.id ?? 0 });
@@ -70,7 +74,7 @@ async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<Clo
 /** Waits until no port accepts connections: proof that the server which is off really is the one with this address. */
 async function waitUntilUnreachable(
   api: ApiSession,
-  { work, retryMs, startMs, timeoutMs, openPorts }: FenceContext,
+  { work, retryMs, startMs, timeoutMs, openPorts }: PowerOffContext,
 ): Promise<void> {
   for (let pauseMs = retryMs; ; pauseMs = backOff(pauseMs)) {
     const isLast = performance.now() - startMs > timeoutMs;
@@ -91,13 +95,13 @@ async function waitUntilUnreachable(
  * and the status is still `off` afterwards. Safe to repeat. Throws RefusedError if this is not approved or the host may
  * still be running, HetznerError if the outcome is unknown.
  */
-export async function applyFence(
+export async function applyPowerOff(
   api: ApiSession,
-  work: FenceWork,
-  preconditions: FencePreconditions,
+  work: PowerOffWork,
+  preconditions: PowerOffPreconditions,
   { retryMs, announce }: Pick<HetznerSettings, 'retryMs' | 'announce'>,
 ): Promise<CloudChange[]> {
-  const context: FenceContext = { ...preconditions, work, retryMs, announce, startMs: performance.now() };
+  const context: PowerOffContext = { ...preconditions, work, retryMs, announce, startMs: performance.now() };
   const changes = await waitUntilOff(api, context);
   await waitUntilUnreachable(api, context);
   const { id, status } = await findServer(api, work);
