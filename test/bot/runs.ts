@@ -10,7 +10,7 @@ const plan = buildPlan([changeStep('install', HOSTS, { title: 'Install Redis' })
 
 /** `deploy redis`, requested in #ops. */
 export function deployRequested(channel = 'C0OPS', via: 'slack' | 'terminal' = 'slack'): Body {
-  return { ...requested(plan), origin: { via, channel } } as Body;
+  return { ...requested(plan), origin: { via, channel } };
 }
 
 /** A read-only run: `status redis`. */
@@ -19,7 +19,7 @@ export function statusRequested(): Body {
     approvals: 0,
     risk: 'none',
   });
-  return { ...base, origin: { via: 'slack', channel: 'C0OPS' } } as Body;
+  return { ...base, origin: { via: 'slack', channel: 'C0OPS' } };
 }
 
 const CHANGES = HOSTS.flatMap((host) => [

@@ -65,9 +65,9 @@ describe('the data that version 1.0.0 has stored', () => {
     commands = await openCommands({ config, warn: () => undefined });
   });
   afterAll(async () => {
-    site.remove();
-    await server.stop();
     await commands.engine.close();
+    await server.stop();
+    site.remove();
   });
 
   /** Types a command in the terminal, and returns all that it prints. */

@@ -1,5 +1,4 @@
 import { describe, expect, it } from '@jest/globals';
-import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { CHANGE, deploy, HOSTS, RunSimulator, START_MS } from '../../helpers/run-simulator.ts';
 import { ADA, ANDRE, changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
@@ -106,7 +105,7 @@ describe('preconditions', () => {
     const run = new RunSimulator({
       ...requested(buildPlan([changeStep('servers', HOSTS)])),
       previewOnly: true,
-    } as EventBody);
+    });
     run.preview();
     run.settle();
     expect(run.state.ending?.ending).toBe('ok');

@@ -228,7 +228,7 @@ describe('a run over several modules', () => {
   });
 
   it('shows all changes in a plan-only run, and what would stop the real one', () => {
-    run = new RunSimulator({ ...requested(PLAN), previewOnly: true } as Parameters<RunSimulator['append']>[0]);
+    run = new RunSimulator({ ...requested(PLAN), previewOnly: true });
     run.settle();
     run.answerChecks('fail');
     expect(run.settle()).toEqual({ do: 'preview', locked: false });

@@ -5,7 +5,6 @@ import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import { readLatestResults } from '../../../src/monitoring/alerts/latest-results.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
 import { monitorOnce } from '../../../src/monitoring/monitor.ts';
-import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { applyLocally } from '../../../src/jobs/worker/apply-step.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { tryAppend } from '../../../src/jobs/store/append.ts';
@@ -104,7 +103,7 @@ describe('a worker', () => {
 
   it('ends a plan-only run after a defect, too', async () => {
     const plan = buildPlan([changeStep('servers', ['redis-01'])]);
-    const store = await written(new RunSimulator({ ...requested(plan), previewOnly: true } as EventBody));
+    const store = await written(new RunSimulator({ ...requested(plan), previewOnly: true }));
     const trace = () => {
       throw new Error('a bug');
     };
