@@ -1,32 +1,30 @@
-import type { RedisEndpoint } from '../config/index.ts';
-import { localTime } from '../core/clock.ts';
+import { DAY_MS, localTime } from '../core/clock.ts';
 import { repeat } from '../core/repeat.ts';
-import type { CheckResult } from '../modules/contract/checks.ts';
+import type { EngineOptions } from '../jobs/engine.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { readProofs } from '../jobs/audit/failover-history.ts';
 import { createKeys } from '../jobs/store/keys.ts';
-import { openMessageRefs, type MessageRefs } from '../jobs/outbox/message-refs.ts';
+import { openMessageRefs } from '../jobs/outbox/message-refs.ts';
 import { consume } from '../jobs/store/queues.ts';
 import type { LogStore } from '../jobs/store/run-log.ts';
 import type { Closer } from '../jobs/store/types.ts';
 import { msUntil, syncSchedules, type Schedule } from './schedules.ts';
 
-/** Days for which posts are remembered. */
-const DAYS_KEPT = 30;
-const KEPT_SECONDS = DAYS_KEPT * 24 * 3600;
+/** For this long, the bots remember that they have posted a day's digest. */
+const KEPT_SECONDS = 30 * 24 * 3600;
 /** BullMQ goes by the clocks of the machines. If one of them is ahead, a digest may start this much too early. */
 const EARLY_MS = 2 * 3_600_000;
 /** The pauses start at 1 s and double, so this many attempts take more than two hours. */
 const ATTEMPTS = 14;
 /** If the next digest is further away than this, it was scheduled before the clock was set back. */
-const AHEAD_MS_MAX = 2 * 24 * 3_600_000;
+const AHEAD_MS_MAX = 2 * DAY_MS;
 
 /** The day whose digest is due now or was due last, `2026-11-28` in its zone. Two hours early counts as due. */
 export function dueDay(nowMs: number, { at, zone }: DigestTime): string {
   const { time, stamp } = localTime(nowMs + EARLY_MS, zone);
   const day = stamp.slice(0, 10);
   if (time >= at) return day;
-  return new Date(Date.parse(`${day}T00:00:00Z`) - 24 * 3_600_000).toISOString().slice(0, 10);
+  return new Date(Date.parse(`${day}T00:00:00Z`) - DAY_MS).toISOString().slice(0, 10);
 }
 
 function toSchedule({ at, zone }: DigestTime): Schedule {
@@ -52,19 +50,20 @@ function createScheduling(store: LogStore, time: DigestTime | undefined): () => 
   };
 }
 
-/** The engine's part for the daily digest. */
-export function openDigests(
-  endpoint: RedisEndpoint,
-  store: LogStore,
-  warn: (what: string, error: unknown) => void,
-  sweepMs: number,
-): Digests {
-  const { redis, prefix, replicated, clock } = store;
-  const keys = createKeys(prefix);
+/** The daily digest's data in KeyBuzz's Redis. */
+export type Digests = ReturnType<typeof openDigests>;
 
+/** Every method throws ExternalError when Redis does not answer. */
+export function openDigests(store: LogStore, { endpoint, prefix, sweepMs, warn }: EngineOptions) {
+  const { clock } = store;
   return {
-    proofs: (modules) => readProofs(store, modules),
-    consume(time, handle) {
+    /** The check `failover-<module>` of each module that can fail over. It says when the last failover succeeded. */
+    proofs: (modules: readonly Module[]) => readProofs(store, modules),
+    /**
+     * Calls the handler in one of the bots when the digest of a day, `2026-11-28`, is due. A handler that fails is called
+     * again, so it must be idempotent by the day. Without a time, the schedule is removed.
+     */
+    consume(time: DigestTime | undefined, handle: (day: string) => Promise<void>): Closer {
       const stopScheduling = repeat(sweepMs, createScheduling(store, time), (error) =>
         warn('could not schedule the digest', error),
       );
@@ -82,10 +81,10 @@ export function openDigests(
         await Promise.all([stopScheduling(), close()]);
       };
     },
+    /** References to the Slack messages of each digest. */
     messageRefs: openMessageRefs({
-      redis,
-      replicated,
-      toKey: (day) => keys.digestMessageRefs(day),
+      ...store,
+      toKey: (day) => createKeys(prefix).digestMessageRefs(day),
       expiry: { seconds: KEPT_SECONDS },
     }),
   };
@@ -95,18 +94,4 @@ export function openDigests(
 export interface DigestTime {
   at: string;
   zone: string;
-}
-
-/** The daily digest's data in KeyBuzz's Redis. Every method throws ExternalError when it does not answer. */
-export interface Digests {
-  /** The check `failover-<module>` of each module that can fail over: when it last did so successfully. */
-  proofs(modules: readonly Module[]): Promise<CheckResult[]>;
-  /**
-   * Calls the handler in one of the bots when the digest of a day, `2026-11-28`, is due, and again if it fails: it must
-   * be idempotent by the day. Without a time it removes the schedule. All bots should have the same time: the last one
-   * to start decides.
-   */
-  consume(time: DigestTime | undefined, handle: (day: string) => Promise<void>): Closer;
-  /** References to the Slack messages of each digest. */
-  messageRefs: MessageRefs;
 }

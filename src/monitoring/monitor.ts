@@ -5,7 +5,7 @@ import { ConfigError, explainError } from '../core/errors.ts';
 import { repeat } from '../core/repeat.ts';
 import type { Inventory } from '../inventory/index.ts';
 import { HETZNER } from '../modules/contract/cloud.ts';
-import { listCheckedHosts, type Module } from '../modules/contract/module.ts';
+import { hostsOfModule, listCheckedHosts, type Module } from '../modules/contract/module.ts';
 import {
   readLatestResults,
   readMonitored,
@@ -140,20 +140,6 @@ async function checkAndConfirm(
   }
 }
 
-/** Reads the actions at Hetzner while the module's checks run, so that a failing check hides no action. Never throws. */
-async function checkHetzner(
-  context: WorkerContext,
-  alerts: AlertStore,
-  module: Module,
-  signal: AbortSignal,
-): Promise<void> {
-  try {
-    if (hetznerSource.follows(module, context)) await feed(alerts, hetznerSource, { context, alerts, module, signal });
-  } catch (error) {
-    if (!signal.aborted) context.warn('could not check the actions at Hetzner', error);
-  }
-}
-
 /** Checks one module, unless its previous check is still running. `isEarly` marks a check ahead of the schedule. */
 export async function monitorOnce(
   context: WorkerContext,
@@ -168,7 +154,12 @@ export async function monitorOnce(
   const lease = await acquireLease(store.redis, createKeys(store.prefix).monitorLease(module.name), worker, LEASE_MS);
   if (lease === undefined) return;
   const signal = AbortSignal.any([stop, lease.signal]);
-  const checkingHetzner = checkHetzner(context, alerts, module, signal);
+  // The actions at Hetzner are read apart from the module's checks, so that a failing check hides no action.
+  const checkingHetzner = hetznerSource.follows(module, context)
+    ? feed(alerts, hetznerSource, { context, alerts, module, signal }).catch(
+        (error: unknown) => signal.aborted || context.warn('could not check the actions at Hetzner', error),
+      )
+    : undefined;
   try {
     await checkAndConfirm(context, alerts, { ...monitored, module }, signal);
   } catch (error) {
@@ -195,19 +186,9 @@ export async function monitorOnce(
 
 type Choice = Pick<WorkerContext, 'modules' | 'inventory'> & Pick<MonitorOptions, 'everyMs' | 'only'>;
 
-/** Whether a module runs on every host. Returns false if the inventory lacks its roles, which its checks will report. */
-function isEverywhere(module: Module, inventory: Inventory): boolean {
-  try {
-    return module.hosts(inventory).length === inventory.hosts.length;
-  } catch (error) {
-    if (error instanceof ConfigError) return false;
-    throw error;
-  }
-}
-
-/** True for modules that probe every host, or use up the project's hourly API requests at Hetzner. */
+/** Whether a module probes every host, or uses up the project's hourly API requests at Hetzner. */
 function isSlow(module: Module, inventory: Inventory): boolean {
-  return module.cloud !== undefined || isEverywhere(module, inventory);
+  return module.cloud !== undefined || hostsOfModule(module, inventory).length === inventory.hosts.length;
 }
 
 /** The modules to monitor, with their intervals. Throws ConfigError when one of `only` does not exist. */

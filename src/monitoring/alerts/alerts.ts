@@ -1,16 +1,18 @@
 import { CommandError, RefusedError } from '../../core/errors.ts';
+import type { Base, EngineOptions } from '../../jobs/engine.ts';
+import { alertReports, consumeReports } from '../../jobs/outbox/outbox.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { openIdempotencyKeys, staleInteraction } from '../../jobs/store/idempotency-keys.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
 import type { Queues } from '../../jobs/store/queues.ts';
 import { withRedisErrors } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
-import type { Closer, ReportOptions } from '../../jobs/store/types.ts';
-import { readMonitored, readLatestResults, type Monitored, type LatestResults } from './latest-results.ts';
+import type { ReportOptions } from '../../jobs/store/types.ts';
+import { readMonitored, readLatestResults } from './latest-results.ts';
 import { feed, poll, tick, type AlertRules } from './feed.ts';
 import type { AlertSource } from './source.ts';
-import { openPagerState, type PagerState } from './pager-state.ts';
-import type { SubjectState, Alert, AlertEvent } from './state.ts';
+import { openPagerState } from './pager-state.ts';
+import type { SubjectState } from './state.ts';
 import { openAlertStore, type AlertStore } from './store.ts';
 
 const LIST_ALERTS = 'Type `alerts` to list them.';
@@ -33,23 +35,39 @@ async function find(store: AlertStore, name: string): Promise<SubjectState> {
   });
 }
 
-function decisionMethods(store: AlertStore, logs: LogStore): Pick<Alerts, 'acknowledge' | 'silence' | 'unsilence'> {
+/** Who acts on an alert, and in which interaction. A repeated interaction affects nothing that is newer. */
+interface AlertDecision {
+  person: Person;
+  interaction: string;
+}
+
+interface SilenceDecision extends AlertDecision {
+  seconds: number;
+  reason: string;
+  /** The subject may be silenced although it has never had an alert. */
+  mayBeQuiet: boolean;
+}
+
+/** What people can do about an alert. `name` is a subject, or the ID of its open alert. Each method returns the new state. */
+function decisionMethods(store: AlertStore, logs: LogStore) {
   const { clock } = logs;
   const idempotency = openIdempotencyKeys(logs);
   const now = () => new Date(clock.nowMs()).toISOString();
   return {
-    async acknowledge(name, { person, interaction }) {
+    /** Throws CommandError when no alert is open under the name. */
+    async acknowledge(name: string, { person, interaction }: AlertDecision) {
       const { subject } = await idempotency.rememberRefusal(interaction, async () => {
         const found = await find(store, name);
         if (found.alert === undefined) throw nothingOpen(name);
         return found;
       });
       const { state } = await store.apply(subject, { type: 'acknowledge', at: now(), person }, interaction);
-      // A repeated interaction whose acknowledgement has ended, because something new joined the alert.
+      // The interaction is repeated, and a new failure has voided its acknowledgement since.
       if (state.alert !== undefined && state.alert.acknowledged === undefined) throw staleInteraction();
       return state;
     },
-    async silence(name, { person, seconds, reason, mayBeQuiet, interaction }) {
+    /** Stops the posts about a subject for a while. Throws CommandError when the subject has never had an alert. */
+    async silence(name: string, { person, seconds, reason, mayBeQuiet, interaction }: SilenceDecision) {
       const { subject } = await idempotency.rememberRefusal(interaction, async () => {
         const found = await find(store, name);
         if (!mayBeQuiet && found.opened === 0 && found.silence === undefined) throw nothingOpen(name);
@@ -60,7 +78,8 @@ function decisionMethods(store: AlertStore, logs: LogStore): Pick<Alerts, 'ackno
       if (state.silence === undefined) throw staleInteraction();
       return state;
     },
-    async unsilence(name, { person, interaction }) {
+    /** Throws RefusedError when there is no silence. */
+    async unsilence(name: string, { person, interaction }: AlertDecision) {
       const found = await find(store, name);
       if (found.silence === undefined) {
         if (await idempotency.isKnown(interaction)) return found;
@@ -74,94 +93,52 @@ function decisionMethods(store: AlertStore, logs: LogStore): Pick<Alerts, 'ackno
   };
 }
 
-/** Enqueues a report of an alert; if that fails, the sweep does it later. */
-function enqueueReport(queues: Queues, warn: (what: string, error: unknown) => void) {
-  return (id: string) => {
+/** Opens the store of alerts, and queues each change for Slack. If queueing fails, the outbox's sweep makes up for it. */
+export function openAlerts(store: LogStore, queues: Queues, warn: EngineOptions['warn']): AlertStore {
+  return openAlertStore(store, (id) => {
     queues.reportAlert(id).catch((error: unknown) => warn('could not queue an alert for Slack', error));
-  };
+  });
 }
 
-/** Opens the store of alerts, and queues each change for Slack. */
-export function openAlerts(store: LogStore, queues: Queues, warn: (what: string, error: unknown) => void): AlertStore {
-  return openAlertStore(store, enqueueReport(queues, warn));
-}
+/** Alerts and the monitor's results, for commands, the bot and the terminal. */
+export type Alerts = ReturnType<typeof assembleAlerts>;
 
-/** The engine's part for alerts. */
-export function assembleAlerts(
-  store: LogStore,
-  alerts: AlertStore,
-  warn: (what: string, error: unknown) => void,
-  consume: Alerts['consume'],
-): Alerts {
+/** Every method throws ExternalError when Redis does not answer. */
+export function assembleAlerts({ store, queues }: Base, options: EngineOptions) {
+  const { prefix, warn } = options;
+  const alerts = openAlerts(store, queues, warn);
+  const { subjects, subject, alert, events, messageRefs } = alerts;
   return {
+    subjects,
+    subject,
+    alert,
+    events,
+    messageRefs,
+    ...decisionMethods(alerts, store),
+    /** The subjects with an open alert or a silence. The oldest alert comes first. */
     async open() {
-      const all = await alerts.subjects();
-      const since = ({ alert }: SubjectState) => alert?.openedAt ?? '~';
-      const shown = all.filter(({ alert, silence }) => alert !== undefined || silence !== undefined);
+      const since = (state: SubjectState) => state.alert?.openedAt ?? '~';
+      const shown = (await subjects()).filter((state) => state.alert !== undefined || state.silence !== undefined);
       return shown.sort((a, b) => since(a).localeCompare(since(b)));
     },
-    subjects: () => alerts.subjects(),
-    subject: (name) => alerts.subject(name),
-    alert: (id) => alerts.alert(id),
-    events: (limit) => alerts.events(limit),
-    feed: (source, input) => feed(alerts, source, input),
-    poll: (source, input, everyMs) => poll(alerts, source, input, { everyMs, warn }),
-    tick: (rules) => tick(alerts, rules),
-    ...decisionMethods(alerts, store),
+    /** Lets a source observe once. Returns the state of its subject when the reports are durable. */
+    feed: <Input>(source: AlertSource<Input>, input: NoInfer<Input>) => feed(alerts, source, input),
+    /** Feeds a source at each interval, until the returned function is called. */
+    poll: <Input>(source: AlertSource<Input>, input: NoInfer<Input>, everyMs: number) =>
+      poll(alerts, source, input, { everyMs, warn }),
+    /** Ends expired silences, escalates unacknowledged alerts, and closes the alerts that Alertmanager no longer repeats. */
+    tick: (rules: AlertRules) => tick(alerts, rules),
+    /** The latest results of each module. */
     latestResults: () => readLatestResults(store),
+    /** The monitored modules and their intervals. */
     monitored: () => readMonitored(store),
     pager: openPagerState(store),
+    /** Throws unless Redis accepts writes. A PING would not do, because a full or read-only Redis still responds. */
     async checkWritable() {
-      await withRedisErrors(store.redis.set(createKeys(store.prefix).alertProbe, '', 'XX'));
+      await withRedisErrors(store.redis.set(createKeys(prefix).alertProbe, '', 'XX'));
     },
-    consume,
-    messageRefs: alerts.messageRefs,
+    /** Calls the handler with the ID of each alert that has changed, like the engine's `consumeReports` does for runs. */
+    consume: (handle: (id: string) => Promise<void>, reporting: ReportOptions) =>
+      consumeReports({ ...options, store, kind: alertReports(prefix, queues), ...reporting }, handle),
   };
-}
-
-/** Who acts on an alert, and the interaction: a repeated one affects nothing newer. */
-interface AlertDecision {
-  person: Person;
-  interaction: string;
-}
-
-/** Alerts and the monitor's results, for commands, bot and terminal. */
-export interface Alerts {
-  /** Subjects with an open alert or a silence, the longest open first. */
-  open(): Promise<SubjectState[]>;
-  subjects(): Promise<SubjectState[]>;
-  subject(name: string): Promise<SubjectState>;
-  /** An alert, open or resolved within the last month. Throws CommandError when there is none with this id. */
-  alert(id: string): Promise<Alert>;
-  /** The newest changes of all alerts, oldest first. */
-  events(limit: number): Promise<AlertEvent[]>;
-  /** Lets a source observe once. Returns the state of its subject when the reports are durable. */
-  feed<Input>(source: AlertSource<Input>, input: NoInfer<Input>): Promise<SubjectState>;
-  /** Feeds a source at each interval, until the returned function is called. */
-  poll<Input>(source: AlertSource<Input>, input: NoInfer<Input>, everyMs: number): Closer;
-  /** `name` is a subject or the id of its open alert. Throws CommandError when nothing is open under it. */
-  acknowledge(name: string, decision: AlertDecision): Promise<SubjectState>;
-  /**
-   * Posts nothing about the subject for this time. Throws CommandError when it has never had an alert, unless
-   * `mayBeQuiet`.
-   */
-  silence(
-    name: string,
-    why: AlertDecision & { seconds: number; reason: string; mayBeQuiet: boolean },
-  ): Promise<SubjectState>;
-  /** Throws RefusedError when there is no silence. */
-  unsilence(name: string, decision: AlertDecision): Promise<SubjectState>;
-  /** Ends expired silences, escalates unacknowledged alerts, and closes those that Alertmanager no longer repeats. */
-  tick(rules: AlertRules): Promise<void>;
-  /** The latest results of each module. */
-  latestResults(): Promise<LatestResults[]>;
-  /** The monitored modules and their intervals. */
-  monitored(): Promise<Monitored[]>;
-  pager: PagerState;
-  /** Throws ExternalError unless Redis accepts writes: one that is full or read-only still responds to PING. */
-  checkWritable(): Promise<void>;
-  /** Like `consumeReports`, with the id of each alert that has changed. */
-  consume(handler: (id: string) => Promise<void>, options: ReportOptions): Closer;
-  /** References to the Slack messages of each alert. */
-  messageRefs: AlertStore['messageRefs'];
 }

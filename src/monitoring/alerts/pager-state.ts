@@ -5,7 +5,7 @@ import type { LogStore } from '../../jobs/store/run-log.ts';
 const VARIABLES = ['KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL'];
 
 /** What other processes know about the pager, whose URLs only the bot has. Every method may throw ExternalError. */
-export interface PagerState {
+interface PagerState {
   /** Records which of the two variables are set. Returns those that no longer are. */
   register(variables: readonly string[]): Promise<string[]>;
   /** Records why the last POST to a variable's URL failed; empty: it succeeded. */

@@ -39,16 +39,17 @@ return 1`;
 
 /** Subjects and alerts in KeyBuzz's Redis. Every method throws ExternalError when it does not answer. */
 export interface AlertStore {
-  subjects(): Promise<SubjectState[]>;
-  subject(name: string): Promise<SubjectState>;
-  /** Throws CommandError when there is no such alert. */
-  alert(id: string): Promise<Alert>;
+  subjects: () => Promise<SubjectState[]>;
+  subject: (name: string) => Promise<SubjectState>;
+  /** An alert that is open or was resolved within the last month. Throws CommandError when there is no such alert. */
+  alert: (id: string) => Promise<Alert>;
   /** Applies an input to the newest state of a subject. Does nothing when the interaction was already handled. */
   apply(subject: string, input: AlertInput, interaction?: string): Promise<Reduced>;
   /** The newest changes, oldest first. */
-  events(limit: number): Promise<AlertEvent[]>;
+  events: (limit: number) => Promise<AlertEvent[]>;
   /** The current time by the clock that all processes share, ISO 8601, UTC. */
   now(): Promise<string>;
+  /** References to the Slack messages of each alert. */
   messageRefs: MessageRefs;
 }
 
