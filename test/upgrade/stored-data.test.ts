@@ -10,6 +10,7 @@ import { createSite } from '../../sandbox/demo/site.ts';
 import { openCommands, type Commands } from '../../src/commands/open.ts';
 import { loadTerminalConfig } from '../../src/config/index.ts';
 import { Secret } from '../../src/core/secret.ts';
+import { findPosted } from '../../src/jobs/index.ts';
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { runTerminal } from '../../src/terminal/main.ts';
@@ -115,6 +116,12 @@ describe('the data that version 1.0.0 has stored', () => {
 
   it('keeps its alert open', async () => {
     expect(await type('alerts')).toMatch(/1 open alert.*append-only file is damaged.*redis-1/s);
+  });
+
+  it('knows the Slack messages of a run and of the alert, so that neither is posted again', async () => {
+    const { messageRefs, alerts } = commands.engine;
+    const deliveries = [await messageRefs.load('narub-hazoh'), await alerts.messageRefs.load('redis-1')];
+    expect(deliveries.map((delivery) => findPosted(delivery)?.channel)).toEqual(['C0OPS', 'C0OPS']);
   });
 
   it('accepts the one-time code of a person who had enrolled', async () => {

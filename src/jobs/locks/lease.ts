@@ -4,9 +4,9 @@ import { BusyError } from '../../core/errors.ts';
 import { withRedisErrors } from '../store/redis.ts';
 
 /**
- * KEYS: lease. ARGV: worker, ms. Returns 1 while the lease is ours. One that expired without being taken is renewed: on
- * an overloaded machine, where every renewal is late, all workers would otherwise abort in turn and the run would never
- * end.
+ * Renews a lease, and returns 0 if another worker has it. An expired lease that nobody has taken is renewed, too. On an
+ * overloaded machine every renewal is late, so the workers would otherwise abort in turn, and the run would never end.
+ * KEYS: lease. ARGV: worker, duration in ms.
  */
 const EXTEND = `
 local holder = redis.call('GET', KEYS[1])
@@ -14,12 +14,12 @@ if holder and holder ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return 1`;
 
-/** KEYS: lease. ARGV: worker. */
+/** Deletes a lease if this worker still has it. KEYS: lease. ARGV: worker. */
 const RELEASE = `
 if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`;
 
-/** The most that KEYBUZZ_LEASE_MS and KEYBUZZ_SWEEP_MS allow. */
+/** The highest value of KEYBUZZ_LEASE_MS and KEYBUZZ_SWEEP_MS. A claim that lasts longer shows that the clock was set back. */
 const CLAIM_MS_MAX = 600_000;
 
 /** KEYS: the claim. ARGV: worker, ms. */
@@ -27,19 +27,19 @@ const CLAIM = `
 if redis.call('PTTL', KEYS[1]) > ${CLAIM_MS_MAX} then redis.call('DEL', KEYS[1]) end
 return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')`;
 
-/** Takes a key for this long, unless another worker has it. A claim from before the clock was set back doesn't count. */
+/** Claims a key for `forMs`. Returns false if another worker has claimed it, unless the clock was set back since. */
 export async function tryClaim(redis: Redis, key: string, worker: string, forMs: number): Promise<boolean> {
   return (await withRedisErrors(redis.eval(CLAIM, 1, key, worker, forMs))) === 'OK';
 }
 
-/** A lease only avoids duplicate work: what two workers do at once, the log and the hosts accept only once. */
+/** A lease only avoids duplicate work. If two workers do the same thing, the log and the hosts accept it only once. */
 interface Lease {
-  /** Aborts when the lease is lost: another worker continues the run. */
+  /** Aborts when another worker has taken the lease. */
   signal: AbortSignal;
   release(): Promise<void>;
 }
 
-/** Acquires the lease on a key and renews it until released; undefined when another worker has it. */
+/** Acquires the lease on a key and renews it until it is released. Returns undefined if another worker has it. */
 export async function acquireLease(
   redis: Redis,
   key: string,
