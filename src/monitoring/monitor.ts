@@ -17,7 +17,7 @@ import { CHECK_RULE, isSuspect } from './alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT } from './alerts/state.ts';
 import type { AlertStore } from './alerts/store.ts';
 import { acquireLease } from '../jobs/locks/lease.ts';
-import { askProbes, isAbsent } from '../jobs/steps/checks.ts';
+import { runChecks, isAbsent } from '../jobs/steps/checks.ts';
 import type { WorkerContext } from '../jobs/steps/worker-context.ts';
 import { createKeys } from '../jobs/store/keys.ts';
 import { readManagement } from '../jobs/store/managed-modules.ts';
@@ -65,7 +65,7 @@ async function checkModule(
   const { store } = context;
   const { module } = due;
   const suppressions = await readSuppressions(context);
-  const probes = await askProbes(context, { module, keepsLogs: true }, signal);
+  const probes = await runChecks(context, { module, keepsLogs: true }, signal);
   const round = {
     ...due,
     context,
@@ -74,16 +74,15 @@ async function checkModule(
     suppressions,
     isAbsent: await isAbsent(context, module, probes, signal),
   };
-  const { answers, unreachable, unenrolled } = probes;
+  const { results, hosts, unreachable, unenrolled } = probes;
   await saveLatestResults(store, {
     module: module.name,
     at: await alerts.now(),
-    results: answers.results,
+    results,
     unreachable,
     problem: '',
     isAbsent: round.isAbsent,
-    isUnenrolled:
-      unenrolled.length > 0 && answers.hosts.every(({ host }) => host === HETZNER || unenrolled.includes(host)),
+    isUnenrolled: unenrolled.length > 0 && hosts.every(({ host }) => host === HETZNER || unenrolled.includes(host)),
     isUnmanaged:
       module.monitoring?.lacksSettingsAtFirst === true && (await readManagement(store, module.name)) === 'unmanaged',
   });

@@ -1,5 +1,5 @@
 import { formatAge, formatBytes } from '../core/text.ts';
-import { gravestAnswer } from '../jobs/run/results.ts';
+import { worstStatus } from '../jobs/run/results.ts';
 import type { StepState } from '../jobs/run/state.ts';
 import { OFF_SITE } from '../modules/backup/sources.ts';
 import type { BackupOverview, CheckResult } from '../modules/contract/checks.ts';
@@ -70,7 +70,7 @@ export function withBackups(status: Message, { sources, notBackedUp }: BackupOve
     chosen?.windows.map(([from, until]) =>
       from === until ? say`• Backup of ${at(from)}` : say`• Restorable from ${at(from)} until ${at(until)}`,
     ) ?? [];
-  const onlyWarns = status.mark === 'healthy' && gravestAnswer(sources.map(({ answer }) => answer)) === 'warn';
+  const onlyWarns = status.mark === 'healthy' && worstStatus(sources.map(({ answer }) => answer)) === 'warn';
   return {
     ...status,
     ...(onlyWarns && { mark: 'degraded', title: [bold(`Backups: ${attention}`)] }),

@@ -9,7 +9,7 @@ import { Secret } from '../../src/core/secret.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import { redactResult } from '../../src/modules/contract/redaction.ts';
-import { askChecks } from '../../src/jobs/steps/checks.ts';
+import { runChecks } from '../../src/jobs/steps/checks.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { setAdopted } from '../../src/jobs/store/adopted.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
@@ -229,7 +229,7 @@ describe('the log of a service or app', () => {
 describe('the text of a check', () => {
   it('hides a secret in the failure of an app, which the run log keeps', async () => {
     addApp(bench.fleet.world, 'shop/api');
-    const { results } = await askChecks(context, { module: createApps([]) }, new AbortController().signal);
+    const { results } = await runChecks(context, { module: createApps([]) }, new AbortController().signal);
     const failures = results
       .map((result) => ({ ...result, apps: result.apps?.map((app) => ({ ...app, failure: 'denied: token=hunter2' })) }))
       .flatMap((result) => redactResult(result).apps ?? []);
@@ -238,7 +238,7 @@ describe('the text of a check', () => {
 
   it('hides a secret in the fact that it quotes', async () => {
     setContainers({ name: 'token=hunter2', state: 'stopped' });
-    const { results } = await askChecks(context, { module: hostServices }, new AbortController().signal);
+    const { results } = await runChecks(context, { module: hostServices }, new AbortController().signal);
     expect(results[0]?.text).toContain('token=[REDACTED] is stopped');
   });
 });

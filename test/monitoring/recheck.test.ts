@@ -118,8 +118,7 @@ describe('the alert of an unreachable host', () => {
     [{ ...BAD, answer: 'unknown', isOutage: true }, ['hosts']],
   ])('pages for a refused login only if its module may be down', async (result, paging) => {
     const host = { host: 'redis-02', reason: 'It refused our key.', fix: 'Add it.', outcome: 'unknown' as const };
-    const answers = { results: [result], hosts: [host] };
-    const found = { unreachable: [host], unenrolled: [], reports: [], wrongPassword: [], answers };
+    const found = { results: [result], hosts: [host], unreachable: [host], unenrolled: [], reports: [] };
     const at = new Date().toISOString();
     await saveLatestResults(base.store, { module: 'redis', at, results: [result], unreachable: [host], problem: '' });
     await observeHosts(contextWith({ modules: MODULES }), found, CHECK_RULE.bad);
@@ -141,8 +140,8 @@ describe('the alert of an unreachable host', () => {
       unreachable: [host],
       unenrolled: [],
       reports: [],
-      wrongPassword: [],
-      answers: { results: [], hosts: [host] },
+      results: [],
+      hosts: [host],
     };
     const at = new Date().toISOString();
     await saveLatestResults(base.store, { module: 'redis', at, results: [result], unreachable: [host], problem: '' });

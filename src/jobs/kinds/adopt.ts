@@ -3,12 +3,13 @@ import { ConfigError } from '../../core/errors.ts';
 import { listNames } from '../../core/text.ts';
 import { importsCredentials } from '../../modules/contract/adopted.ts';
 import { findOutages } from '../../modules/contract/checks.ts';
+import { WRONG_PASSWORD } from '../../modules/contract/facts.ts';
 import { sentenceOfChecks } from '../../modules/contract/findings.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { BOT_ITSELF, LocalStepBase } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { readAdopted, setAdopted } from '../store/adopted.ts';
-import { askProbes } from '../steps/checks.ts';
+import { runChecks } from '../steps/checks.ts';
 import { getModule, type WorkerContext, type LocalKind } from '../steps/worker-context.ts';
 
 const AdoptStep = LocalStepBase.extend({ kind: z.literal('adopt'), module: z.string(), isUndo: z.boolean() });
@@ -36,8 +37,8 @@ async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Cha
 
 /** Throws ConfigError when the service is stopped or unreachable everywhere. An unhealthy service can be adopted. */
 async function requireRunning(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
-  const { answers } = await askProbes(context, { module }, signal);
-  const outage = findOutages(module.checks, answers.results).find(
+  const { results } = await runChecks(context, { module }, signal);
+  const outage = findOutages(module.checks, results).find(
     ({ answer, stopped = [] }) => answer === 'unknown' || stopped.length > 0,
   );
   if (outage === undefined) return;
@@ -47,10 +48,13 @@ async function requireRunning(context: WorkerContext, module: Module, signal: Ab
 
 /** Throws ConfigError when a service rejects the credentials, or can't be checked with them. */
 async function tryCredentials(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
-  const { wrongPassword, answers } = await askProbes(context, { module }, signal);
+  const { results, reports } = await runChecks(context, { module }, signal);
+  const wrongPassword = reports.flatMap(({ host, facts }) =>
+    Object.entries(facts).flatMap(([fact, value]) => (value === WRONG_PASSWORD ? { host, fact } : [])),
+  );
   const code = 'KEYBUZZ_CREDENTIALS_INVALID';
   if (wrongPassword.length === 0) {
-    const unknown = findOutages(module.checks, answers.results).filter(({ answer }) => answer === 'unknown');
+    const unknown = findOutages(module.checks, results).filter(({ answer }) => answer === 'unknown');
     if (unknown.length === 0) return;
     const fix = `Type \`status ${module.name}\` to see what is wrong.`;
     throw new ConfigError(`Can't try the credentials: ${sentenceOfChecks(unknown)}`, { code, fix });

@@ -5,7 +5,7 @@ import { ONE_PRIMARY, type CheckReport } from '../../modules/contract/checks.ts'
 import { areCausedBy, notPassing, sentenceOfChecks } from '../../modules/contract/findings.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { ChecksStep } from '../../modules/contract/plan.ts';
-import { askChecks, askUntilPassing } from '../steps/checks.ts';
+import { runChecks, pollChecks } from '../steps/checks.ts';
 import { getModule, type CheckKind, type ReadJob } from '../steps/worker-context.ts';
 
 const CanSpareStep = ChecksStep.extend({
@@ -38,7 +38,7 @@ async function checkAfterRerouting({ context, signal }: ReadJob, module: Module)
   const proxies = role === undefined ? [] : select(context.inventory, role.hosts).map(({ name }) => name);
   const deadlineMs = performance.now() + REROUTING_MS;
   for (;;) {
-    const report = await askChecks(context, { module }, signal);
+    const report = await runChecks(context, { module }, signal);
     const stopped = report.results.flatMap((result) => result.stopped ?? []);
     const isRerouting = stopped.some(({ host, isHung }) => isHung && proxies.includes(host));
     if (!isRerouting || performance.now() > deadlineMs) return report;
@@ -54,7 +54,7 @@ async function findObstacle(job: ReadJob, step: CanSpareStep): Promise<string | 
   const lost = findLostPeer(host, first);
   if (lost !== undefined || areCausedBy(first.results, host)) return lost;
   const isPassing = notPassing(first.results, must).length === 0;
-  const { results } = isPassing ? first : (await askUntilPassing(job.context, { ...step, module }, job.signal)).answers;
+  const { results } = isPassing ? first : await pollChecks(job.context, { ...step, module }, job.signal);
   if (results.some(({ check, value }) => check === ONE_PRIMARY && value === host)) {
     return `${host} has become the primary of ${module.title}.`;
   }

@@ -5,7 +5,7 @@ import type { Module } from '../../modules/contract/module.ts';
 import { isChange, moduleOfStep, ChecksStep } from '../../modules/contract/plan.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import { findStep } from '../run/state.ts';
-import { askUntilPassing, isAbsent } from '../steps/checks.ts';
+import { pollChecks, isAbsent } from '../steps/checks.ts';
 import { type WorkerContext, getModule, type Checked, type CheckKind, type ReadJob } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../store/managed-modules.ts';
@@ -55,10 +55,10 @@ async function check({ context, state, signal }: ReadJob, step: ChecksStep): Pro
   const request = { ...step, must, module: isRead || step.isStrict === true ? module : current };
   const all = module.checks.map(({ id }) => id);
   if (wasNodeDown(module, before, state.plan.subject)) {
-    await askUntilPassing(context, { ...request, must: all, deadlineSeconds: START_SECONDS }, signal);
+    await pollChecks(context, { ...request, must: all, deadlineSeconds: START_SECONDS }, signal);
   }
-  const found = await askUntilPassing(context, step.awaitsAll === true ? { ...request, must: all } : request, signal);
-  const { results, hosts } = found.answers;
+  const found = await pollChecks(context, step.awaitsAll === true ? { ...request, must: all } : request, signal);
+  const { results, hosts } = found;
   const mayBeMissing = isRead || state.plan.hasIndependentStages === true;
   // An adoptable service is there before KeyBuzz is, and so is whatever every host runs.
   const mayBeUnmanaged = module.adoption !== undefined || (module.isPerHost === true && 'deploy' in module.operations);

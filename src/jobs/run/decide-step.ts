@@ -1,7 +1,7 @@
 import { joinReasons } from '../../core/text.ts';
 import { isAlways, isChange, isMeasurement, isRollback, isScript, type Step } from '../../modules/contract/plan.ts';
 import { isConclusive } from './choose-hosts.ts';
-import { isBad, type NextAction } from './next-action.ts';
+import { isFailedOrUnknown, type NextAction } from './next-action.ts';
 import { joinFixes } from './preview.ts';
 import { stepsOfMeasurement } from './results.ts';
 import { needsRollback } from './rollback.ts';
@@ -27,7 +27,8 @@ function isSelected(state: RunState, step: Step, { host }: HostState): boolean {
 
 /** Returns the selected hosts whose work has not begun in this attempt. */
 function listDue(state: RunState, step: Step, { hosts }: StepState): HostState[] {
-  const isDue = (host: HostState) => host.status === 'pending' || (host.attempt < state.attempt && isBad(host));
+  const isDue = (host: HostState) =>
+    host.status === 'pending' || (host.attempt < state.attempt && isFailedOrUnknown(host));
   return hosts.filter((host) => isDue(host) && isSelected(state, step, host));
 }
 
@@ -50,7 +51,7 @@ function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: H
   const order = getOrder(step);
   if (order === 'any') return { hosts: nextOfAny(state, step, progress), gate: false };
   const running = progress.hosts.filter(isRunning);
-  const hasFailed = progress.hosts.some((host) => host.attempt === state.attempt && isBad(host));
+  const hasFailed = progress.hosts.some((host) => host.attempt === state.attempt && isFailedOrUnknown(host));
   const due = hasFailed ? [] : listDue(state, step, progress);
   const isFirst = progress.hosts.every((host) => host.status !== 'ok');
   const isOneAtATime = order === 'one-by-one' || (order === 'first-then-rest' && isFirst);
@@ -61,7 +62,7 @@ function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: H
 
 function finishStep(step: Step, progress: StepState): NextAction {
   const conclusive = getOrder(step) === 'any' ? progress.hosts.find(isConclusive) : undefined;
-  const bad = (conclusive === undefined ? progress.hosts : [conclusive]).filter(isBad);
+  const bad = (conclusive === undefined ? progress.hosts : [conclusive]).filter(isFailedOrUnknown);
   const worst = bad.find((host) => host.status === 'unknown') ?? bad[0];
   const worstFirst = worst === undefined ? [] : [worst, ...bad.filter((host) => host !== worst)];
   return {

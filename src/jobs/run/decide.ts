@@ -22,7 +22,7 @@ import {
   hasTouched,
   holdsOrAwaitsLocks,
   pauseRun,
-  isBad,
+  isFailedOrUnknown,
   isOnlyReported,
   isPassed,
   isRequirement,
@@ -62,7 +62,7 @@ function decideCleanUp(state: RunState): NextAction | undefined {
  */
 function decideFailure(state: RunState): NextAction | undefined {
   const bad = state.plan.steps.filter(
-    (step, index) => isBad(state.steps[index] ?? { status: 'ok' }) && !isOnlyReported(state, step),
+    (step, index) => isFailedOrUnknown(state.steps[index] ?? { status: 'ok' }) && !isOnlyReported(state, step),
   );
   const [first] = bad.filter((step) => !isAlways(step)).concat(bad);
   if (first === undefined) return undefined;

@@ -4,27 +4,27 @@ import type { HostState, RunState, RunSteps, StepState } from './state.ts';
 
 /** What a worker does next with a run. */
 export type NextAction =
-  /** Nothing to do until a person acts, or the deadline `untilMs` (epoch) has passed. */
+  /** Do nothing until a person acts, or until the time `untilMs` (epoch ms). */
   | { do: 'wait'; untilMs: number | undefined }
-  /** Append what follows from the state alone. */
+  /** Append an event that follows from the state alone. */
   | { do: 'append'; body: EventBody }
-  /** Preview the changes; with `stage` only those of the stage with this ID. */
+  /** Preview the changes. With `stage`, preview only the changes of the stage with this ID. */
   | { do: 'preview'; locked: boolean; stage?: string }
   | { do: 'acquire-locks' }
   | { do: 'release-locks' }
   | { do: 'baseline'; step: string }
-  /** Start or continue the step's work on these hosts; with `gate` the baseline must pass again first. */
+  /** Start or continue the step's work on these hosts. With `gate`, the checks of the baseline must pass again first. */
   | { do: 'work'; step: string; hosts: string[]; gate: boolean }
-  /** Decide a host's turn. The answer is outdated once `finishedPeers` has changed. */
+  /** Decide a host's turn. The decision is outdated once `finishedPeers` has changed. */
   | { do: 'decide-turn'; host: string; finishedPeers: number }
-  /** The actions of different hosts or stages, of which some may be under way already. */
+  /** Perform the actions of several hosts or stages at once. Some of them may be under way already. */
   | { do: 'together'; actions: NextAction[] }
   /** Run a step that only checks something. */
   | { do: 'run-checks'; step: string };
 
 export const WAIT: NextAction = { do: 'wait', untilMs: undefined };
 
-/** True while the run holds a lock or a place in a queue: either keeps others off the cluster. */
+/** True while the run holds a lock or a place in a lock's queue. Both keep other runs off the cluster. */
 export function holdsOrAwaitsLocks(state: RunState): boolean {
   return state.fences.length > 0 || state.waitingFor !== undefined;
 }
@@ -36,13 +36,13 @@ export function end(state: RunState, ending: Ending, reason: string, fix = ''): 
 }
 
 /**
- * True once a change was started on any host, in this stage or, without one, in the whole run. A measurement that failed
- * doesn't count.
+ * True once the run has started a change on any host. With `stage`, only the changes of that stage count. A measurement that
+ * failed never counts.
  */
 export function hasTouched(state: Pick<RunState, 'plan' | 'steps'>, stage?: Stage): boolean {
   return state.plan.steps.some((step, index) => {
     const progress = state.steps[index];
-    if (progress === undefined || !isChange(step) || (isMeasurement(step) && isBad(progress))) return false;
+    if (progress === undefined || !isChange(step) || (isMeasurement(step) && isFailedOrUnknown(progress))) return false;
     return (stage === undefined || stage.steps.includes(step.id)) && progress.hosts.some((host) => host.attempt > 0);
   });
 }
@@ -61,7 +61,7 @@ export function pauseRun(state: RunState, reason: string, fix: string, stage?: S
 }
 
 /** True for a step or host that has failed, or whose outcome is unknown. */
-export function isBad({ status }: Pick<StepState | HostState, 'status'>): boolean {
+export function isFailedOrUnknown({ status }: Pick<StepState | HostState, 'status'>): boolean {
   return status === 'failed' || status === 'unknown';
 }
 
@@ -70,7 +70,7 @@ export function isRequirement(step: Step | undefined): boolean {
   return step?.kind === 'checks' && step.isRequirement === true;
 }
 
-/** Why the run goes on without the stage of this step; undefined: it doesn't. */
+/** Returns why the run goes on without the stage of this step, or undefined if the stage is not left out. */
 export function findLeftOut({ plan, preview }: RunSteps, step: string): Problem | undefined {
   if (plan.hasIndependentStages !== true) return undefined;
   return preview?.leftOut?.find((problem) => stageOfStep(plan, problem.step)?.steps.includes(step));
@@ -79,7 +79,7 @@ export function findLeftOut({ plan, preview }: RunSteps, step: string): Problem 
 /** True when nothing is left to do for a step. */
 export function isPassed(state: RunState, step: Step, progress: StepState): boolean {
   if (findLeftOut(state, step.id) !== undefined) return true;
-  return progress.status === 'ok' || (isBad(progress) && isOnlyReported(state, step));
+  return progress.status === 'ok' || (isFailedOrUnknown(progress) && isOnlyReported(state, step));
 }
 
 /** True for a step whose failure doesn't stop the run. In a plan-only run, the preflight checks are such a step. */

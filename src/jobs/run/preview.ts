@@ -39,7 +39,7 @@ function sortChanges(changes: readonly Change[]): Change[] {
   return [...changes].sort((a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0));
 }
 
-/** The hash an approval is bound to: over the changes alone, since diffs are only for people. */
+/** Returns the hash that an approval is bound to. It covers only the changes, because diffs are just for people. */
 export function hashPreview(changes: readonly Change[]): string {
   return hashJson(sortChanges(changes));
 }
@@ -64,15 +64,15 @@ function isPackageRemoval({ kind, detail }: Change): boolean {
   return kind === 'package' && detail === 'removed';
 }
 
-/** The packages that these changes remove from the host. */
+/** Returns the packages that these changes remove from the host. */
 export function removedPackages(changes: readonly Change[], host: string): string[] {
   return changes.filter((change) => change.host === host && isPackageRemoval(change)).map(({ target }) => target);
 }
 
 /**
- * The changes that `approved` does not cover. An approved change covers the same change of the same step. Its detail
- * may differ if it was predicted, or if another approved step changes the same target: then the result could not be
- * known beforehand. The removal of a package is covered only by its removal.
+ * Returns the changes that `approved` does not cover. An approved change covers the same change of the same step. The detail may
+ * differ if it was predicted, or if another approved step changes the same target, because the detail could then not be known
+ * beforehand. The removal of a package is covered only by its removal.
  */
 export function unapprovedChanges(changes: readonly Change[], approved: readonly Change[]): Change[] {
   return changes.filter((change) => {
@@ -88,14 +88,14 @@ export function unapprovedChanges(changes: readonly Change[], approved: readonly
   });
 }
 
-/** Names the host in a sentence that doesn't: scripts don't know what their host is called. */
+/** Puts the host's name before a sentence that lacks it. Scripts don't know what their host is called. */
 export function nameHost(host: string, sentence: string): string {
   return sentence === '' || [BOT_ITSELF, GIT].includes(host) || sentence.includes(host)
     ? sentence
     : `${host}: ${sentence}`;
 }
 
-/** An error as a problem of a host. The reason names the host, unless a setting of ours is wrong. */
+/** Turns an error into a problem of a host. The reason names the host, unless one of KeyBuzz's own settings is wrong. */
 export function toProblem(step: string, host: string, error: unknown): Problem {
   if (!(error instanceof KeybuzzError)) return { host, step, reason: explainError(error), fix: '' };
   const { message, fix } = error;
@@ -103,7 +103,7 @@ export function toProblem(step: string, host: string, error: unknown): Problem {
   return { host, step, reason: error instanceof ConfigError ? message : nameHost(host, message), fix };
 }
 
-/** What to do about it: once when it is the same everywhere, else host by host. */
+/** Joins the fixes of problems. A fix that is the same for all hosts is given once. Otherwise each fix names its host. */
 export function joinFixes(problems: readonly Pick<Problem, 'host' | 'fix'>[]): string {
   const fixes = problems.slice(0, REASONS_MAX).filter(({ fix }) => fix !== '');
   const [first] = fixes;

@@ -4,7 +4,7 @@ import { findLeftOut } from './next-action.ts';
 import type { RunState, RunSteps, StepState } from './state.ts';
 
 /** True when the step ran the module's checks; false when it has no results or its own scripts reported them. */
-function asksChecks(step: StepState): boolean {
+function ranModuleChecks(step: StepState): boolean {
   return step.checks.length > 0 && step.hosts.every((host) => host.checks.length === 0);
 }
 
@@ -22,14 +22,14 @@ export function measured(steps: readonly StepState[]): CheckResult[] {
 
 /** The newest results of the module's checks. */
 export function newestChecks(steps: readonly StepState[]): readonly CheckResult[] {
-  return steps.findLast(asksChecks)?.checks ?? [];
+  return steps.findLast(ranModuleChecks)?.checks ?? [];
 }
 
 /** Worst first. */
 const BY_WEIGHT: readonly Answer[] = ['fail', 'unknown', 'warn', 'pass'];
 
 /** The worst of these; `pass` when there is none. */
-export function gravestAnswer(answers: readonly Answer[]): Answer {
+export function worstStatus(answers: readonly Answer[]): Answer {
   return BY_WEIGHT.find((answer) => answers.includes(answer)) ?? 'pass';
 }
 

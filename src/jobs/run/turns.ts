@@ -1,6 +1,6 @@
 import { isAlways, listStages, type Inputs, type ScriptStep, type Stage } from '../../modules/contract/plan.ts';
 import type { Change, Problem } from './events.ts';
-import { isBad } from './next-action.ts';
+import { isFailedOrUnknown } from './next-action.ts';
 import { mainSteps, plannedSteps, type PlannedStep } from './results.ts';
 import type { RunState } from './state.ts';
 
@@ -43,7 +43,7 @@ function followSteps(run: RunState, isCancelled: boolean, isResumed: boolean): P
   );
   const cleanUp = steps.filter(({ step }) => isAlways(step));
   const proof = steps.slice(work.length + cleanUp.length);
-  const failures = mainSteps(run).filter(({ progress }) => isBad(progress));
+  const failures = mainSteps(run).filter(({ progress }) => isFailedOrUnknown(progress));
   const unseen = failures.filter((one) => !isResumed || !work.some(({ step }) => step === one.step));
   // Each further step would only wait for the host in vain.
   const isLost = failures.some(({ step, progress }) => isAlways(step) && progress.status === 'unknown');
@@ -69,7 +69,7 @@ function findProgress(state: RunState, { host, preparation, changes, run }: Omit
   if (decision?.is === 'up-to-date' || changes.length === 0) return { status: 'up-to-date' };
   const early = plannedSteps(run).find(({ step }) => step.id === preparation);
   if (early === undefined) return { status: 'waiting' };
-  if (isBad(early.progress)) return { status: 'left-out', problem: early.progress };
+  if (isFailedOrUnknown(early.progress)) return { status: 'left-out', problem: early.progress };
   return { status: 'waiting', next: (isCancelled ? isUnderWay(early) : isOpen(early)) ? early : undefined };
 }
 

@@ -5,6 +5,7 @@ import { explainError, HostError } from '../../core/errors.ts';
 import { GitError } from '../../git/program.ts';
 import { findOutages, type HostAnswer, type CheckReport } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
+import { STATUS_FACTS } from '../../modules/contract/facts.ts';
 import { notPassing } from '../../modules/contract/findings.ts';
 import { type Module, type Probe, listCheckedHosts, type Inspector } from '../../modules/contract/module.ts';
 import { GIT } from '../../modules/contract/plan.ts';
@@ -18,175 +19,159 @@ import { redactResult, withoutLog } from '../../modules/contract/redaction.ts';
 import { loadScriptCall } from './script-call.ts';
 import { HOSTS_AT_ONCE, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
-/** Pause between checks while we wait for them to pass, ms. */
-const ASK_AGAIN_MS = 1_000;
+/** The pause between two rounds of checks while we wait for them to pass, ms. */
+const POLL_MS = 1_000;
 
-/** The host sent nothing, as opposed to a refusal. */
+/** With these codes the host has sent nothing. With other codes of unreachable hosts, it has refused us. */
 const NO_RESPONSE = ['KEYBUZZ_HOST_UNREACHABLE', 'KEYBUZZ_HOST_TIMEOUT', 'KEYBUZZ_HOST_LINK_LOST'];
 
-/** `::fact` lines by key; of a repeated key the last one counts. */
+/** Returns the `::fact` lines by key. If a key is repeated, its last value counts. */
 export function collectFacts(lines: readonly ProtocolLine[]): Record<string, string> {
   return Object.fromEntries(lines.flatMap((line) => (line.kind === 'fact' ? [[line.key, line.value]] : [])));
 }
 
-/** Why a host's check gave no result, as a sentence that names the host. */
-function reasonOfCheck({ host, timeoutSeconds }: Probe, { code, reason, malformed: [line] }: ScriptResult): string {
+/** Says why a probe gave no result, in a sentence that names the host. */
+function explainProbe({ host, timeoutSeconds }: Probe, { code, reason, malformed: [line] }: ScriptResult): string {
   if (line !== undefined) return `The check of ${host} printed an invalid line: ${line}`;
   if (code === 'KEYBUZZ_SCRIPT_TIMEOUT') return `The check of ${host} timed out after ${timeoutSeconds} s.`;
   return nameHost(host, reason);
 }
 
-/** A malformed line makes the whole answer untrustworthy. */
-function toHostAnswer(probe: Probe, result: ScriptResult): HostAnswer {
-  const { host } = probe;
-  return {
-    host,
-    outcome: result.malformed.length === 0 ? result.outcome : 'failed',
-    facts: collectFacts(result.lines),
-    checks: result.lines.flatMap((line) =>
-      line.kind === 'check' ? [{ id: line.id, answer: line.answer, value: line.value, text: line.text }] : [],
-    ),
-    reason: reasonOfCheck(probe, result),
-  };
-}
+const emptyReport = (host: string): HostAnswer => ({ host, outcome: 'ok', facts: {}, checks: [], reason: '' });
 
-/** A host's answer, and whether it is missing because we can't log in. */
-interface HostReply {
-  answer: HostAnswer & HostProblem;
-  isUnreachable: boolean;
+/** A host's report, and whether it is empty because we can't log in. */
+interface ProbeResult {
+  report: HostAnswer & HostProblem;
+  isUnreachable?: boolean;
   isUnenrolled?: boolean;
 }
 
-async function askHost(context: WorkerContext, module: Module, probe: Probe, signal: AbortSignal): Promise<HostReply> {
+async function runProbe(
+  context: WorkerContext,
+  module: Module,
+  probe: Probe,
+  signal: AbortSignal,
+): Promise<ProbeResult> {
+  const { host } = probe;
   try {
     const scriptHash = context.assemble(probe.script).hash;
-    const call = await loadScriptCall(context, module.name, { ...probe, scriptHash }, 'imported');
-    const result = await runRead(context.pool, getSshTarget(context, probe.host), {
-      ...call,
+    const result = await runRead(context.pool, getSshTarget(context, host), {
+      ...(await loadScriptCall(context, module.name, { ...probe, scriptHash }, 'imported')),
       mode: 'read',
       timeoutSeconds: probe.timeoutSeconds,
       signal,
     });
     const { code, fix } = result;
     const isUnreachable = code.startsWith('KEYBUZZ_HOST_') || code === 'KEYBUZZ_SCRIPT_NOT_STARTED';
-    const refusal = isUnreachable && !NO_RESPONSE.includes(code) ? { fix } : {};
-    const answer = toHostAnswer(probe, result);
-    const tried = await module.addFacts?.({ ...probe, facts: answer.facts }, createInspector(context, signal));
-    return {
-      answer: { ...answer, facts: { ...answer.facts, ...tried }, ...refusal },
-      isUnreachable,
-      isUnenrolled: code === 'KEYBUZZ_HOST_KEY_UNKNOWN',
+    const facts = collectFacts(result.lines);
+    const report = {
+      host,
+      // One malformed line makes the whole report untrustworthy.
+      outcome: result.malformed.length === 0 ? result.outcome : 'failed',
+      facts: { ...facts, ...(await module.addFacts?.({ ...probe, facts }, createInspector(context, signal))) },
+      checks: result.lines.flatMap((line) =>
+        line.kind === 'check' ? [{ id: line.id, answer: line.answer, value: line.value, text: line.text }] : [],
+      ),
+      reason: explainProbe(probe, result),
+      ...(isUnreachable && !NO_RESPONSE.includes(code) && { fix }),
     };
+    return { report, isUnreachable, isUnenrolled: code === 'KEYBUZZ_HOST_KEY_UNKNOWN' };
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisFailure(error)) throw error;
-    const answer = { host: probe.host, outcome: 'failed' as const, facts: {}, checks: [], reason: explainError(error) };
-    return { answer, isUnreachable: false };
+    return { report: { ...emptyReport(host), outcome: 'failed', reason: explainError(error) } };
   }
 }
 
-/** The module's cloud resources, as the answer of one more host; none for a module without any. */
-async function askCloud(context: WorkerContext, module: Module, signal: AbortSignal): Promise<HostAnswer[]> {
+/** Returns the state of the module's cloud resources, as the report of one more host. Most modules have no such report. */
+async function probeCloud(context: WorkerContext, module: Module, signal: AbortSignal): Promise<HostAnswer[]> {
   if (module.cloud === undefined) return [];
   try {
     const checks = await requireProject(context).runChecks(module.cloud(context.inventory), signal);
-    return [{ host: HETZNER, outcome: 'ok', facts: {}, checks, reason: '' }];
+    return [{ ...emptyReport(HETZNER), checks }];
   } catch (error) {
     signal.throwIfAborted();
-    return [{ host: HETZNER, outcome: 'failed', facts: {}, checks: [], reason: explainError(error) }];
+    return [{ ...emptyReport(HETZNER), outcome: 'failed', reason: explainError(error) }];
   }
 }
 
 /** Returns the images that Git names, as the report of one more host. Without a repository there is no such report. */
-async function askGit({ git }: WorkerContext): Promise<HostAnswer[]> {
-  if (git === undefined) return [];
-  const answer = { host: GIT, facts: {}, checks: [], reason: '' };
+async function probeGit({ git }: WorkerContext, module: Module): Promise<HostAnswer[]> {
+  if (git === undefined || module.readsGit !== true) return [];
   try {
     const lines = (await git.peek()).lines.filter(({ overriddenIn }) => overriddenIn === '');
-    return [{ ...answer, outcome: 'ok', facts: { images: JSON.stringify(lines) } }];
+    return [{ ...emptyReport(GIT), facts: { images: JSON.stringify(lines) } }];
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    return [{ ...answer, outcome: 'failed', reason: error.message }];
+    return [{ ...emptyReport(GIT), outcome: 'failed', reason: error.message }];
   }
 }
 
-function problemIn({ host, reason, fix }: HostProblem): HostProblem {
-  return { host, reason, ...(fix === undefined ? {} : { fix }) };
+function toHostProblem({ host, reason, fix }: HostProblem): HostProblem {
+  return { host, reason, ...(fix !== undefined && { fix }) };
 }
 
-/** The module to check, and the hosts to check and assess; left out: all of them. */
 interface CheckRequest {
   module: Module;
+  /** The hosts to check and assess. Defaults to all hosts of the module. */
   hosts?: readonly string[] | undefined;
-  /** Results keep the logs of apps, so they must not get into a run log. */
+  /** The results keep the log lines that they quote. Such results must not get into a run log. */
   keepsLogs?: boolean;
 }
 
-/** The answers about a module, and its unreachable hosts. */
-export interface ProbeAnswers {
-  answers: CheckReport;
-  /** What the results were made from. */
+/** All that one round of a module's checks has found. */
+export interface CheckRound extends CheckReport {
+  /** The reports from which the results were made. */
   reports: HostAnswer[];
   unreachable: HostProblem[];
-  /** Names of those of them that are not enrolled. */
+  /** The names of the unreachable hosts that are not enrolled. */
   unenrolled: string[];
-  /** The facts by which a service rejects our password. */
-  wrongPassword: { host: string; fact: string }[];
 }
 
 /**
- * Runs all probes of a module at the same time. The checks of an unreachable host are unknown. Throws ExternalError
- * when our own Redis does not answer.
+ * Runs all probes of a module at the same time, and assesses their reports. The checks of an unreachable host are unknown.
+ * Throws ExternalError when our own Redis doesn't answer.
  */
-export async function askProbes(
+export async function runChecks(
   context: WorkerContext,
   request: CheckRequest,
   signal: AbortSignal,
-): Promise<ProbeAnswers> {
+): Promise<CheckRound> {
   const { module, hosts } = request;
   const { inventory } = context;
   const isIncluded = (name: string) => hosts?.includes(name) ?? true;
-  // Each probe listens to it.
+  // Each probe listens to the signal, and Node warns of a leak above ten listeners.
   setMaxListeners(0, signal);
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const probes = module.probes(inventory).filter(({ host }) => isIncluded(host));
-  const asking = probes.map((probe) => queue.add(() => askHost(context, module, probe, signal)));
-  const outside = (module.outsideProbes?.(inventory) ?? []).map((probe) => askHost(context, module, probe, signal));
-  const cloud = hosts === undefined ? askCloud(context, module, signal) : Promise.resolve([]);
-  const git = module.readsGit ? askGit(context) : Promise.resolve([]);
-  const [replies, outsideReplies, cloudAnswers, gitAnswers] = await Promise.all([
-    Promise.all(asking),
-    Promise.all(outside),
-    cloud,
-    git,
+  const [own, outside, cloud, git] = await Promise.all([
+    queue.addAll(probes.map((probe) => () => runProbe(context, module, probe, signal))),
+    Promise.all((module.outsideProbes?.(inventory) ?? []).map((probe) => runProbe(context, module, probe, signal))),
+    hosts === undefined ? probeCloud(context, module, signal) : [],
+    probeGit(context, module),
   ]);
   // Probes that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
   const assessed = { ...inventory, hosts: inventory.hosts.filter(({ name }) => isIncluded(name)) };
-  const answers = [...replies.map(({ answer }) => answer), ...cloudAnswers];
-  const reports = [...answers, ...outsideReplies.map(({ answer }) => answer), ...gitAnswers];
+  const ownReports = [...own.map(({ report }) => report), ...cloud];
+  const reports = [...ownReports, ...outside.map(({ report }) => report), ...git];
   const results = module.assess(assessed, reports).map(redactResult);
   const names = module.listNames?.(results) ?? [];
   if (names.length > 0) await saveKnownNames(context.store, module.name, names);
   return {
-    answers: {
-      results: request.keepsLogs === true ? results : results.map(withoutLog),
-      hosts: answers.map((answer) => ({ ...problemIn(answer), outcome: answer.outcome })),
-    },
+    results: request.keepsLogs === true ? results : results.map(withoutLog),
+    hosts: ownReports.map((report) => ({ ...toHostProblem(report), outcome: report.outcome })),
     reports,
-    unreachable: replies.filter(({ isUnreachable }) => isUnreachable).map(({ answer }) => problemIn(answer)),
-    unenrolled: replies.filter(({ isUnenrolled }) => isUnenrolled).map(({ answer }) => answer.host),
-    wrongPassword: answers.flatMap(({ host, facts }) =>
-      Object.entries(facts).flatMap(([fact, value]) => (value === 'wrong-password' ? { host, fact } : [])),
-    ),
+    unreachable: own.filter(({ isUnreachable }) => isUnreachable).map(({ report }) => toHostProblem(report)),
+    unenrolled: own.filter(({ isUnenrolled }) => isUnenrolled).map(({ report }) => report.host),
   };
 }
 
-/** True when no host has the module's service installed, and none should. Asks hosts only if the module is down. */
+/** True if no host has the module's service installed, and no host should have it. Hosts are only probed if the module is down. */
 export async function isAbsent(
   context: WorkerContext,
   module: Module,
-  { answers: { results }, unreachable }: ProbeAnswers,
+  { results, unreachable }: CheckRound,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { tracesProbe: probe, checks } = module;
@@ -197,34 +182,25 @@ export async function isAbsent(
   if (probe === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
   if (await shouldExist(context.store, module.name)) return false;
   const hosts = listCheckedHosts(module, context.inventory);
-  const replies = await Promise.all(hosts.map((host) => askHost(context, module, { ...probe, host }, signal)));
-  return replies.every(({ answer }) => answer.facts.installed === 'no');
-}
-
-/** Like `askProbes`, without the unreachable hosts. */
-export async function askChecks(
-  context: WorkerContext,
-  request: CheckRequest,
-  signal: AbortSignal,
-): Promise<CheckReport> {
-  return (await askProbes(context, request, signal)).answers;
+  const found = await Promise.all(hosts.map((host) => runProbe(context, module, { ...probe, host }, signal)));
+  return found.every(({ report }) => report.facts[STATUS_FACTS.installed] === 'no');
 }
 
 /** Returns an inspector that probes the hosts of each module only once, however many guards need the module's checks. */
 export function createInspector(context: WorkerContext, signal: AbortSignal): Inspector {
   const { inventory, store, pool } = context;
-  const probed = new Map<string, Promise<ProbeAnswers>>();
+  const probed = new Map<string, Promise<CheckRound>>();
   return {
     inventory,
     readManagement: (module) => readManagement(store, module),
     async runChecks(module) {
-      const probing = probed.get(module.name) ?? askProbes(context, { module }, signal);
+      const probing = probed.get(module.name) ?? runChecks(context, { module }, signal);
       probed.set(module.name, probing);
-      const { answers, reports } = await probing;
+      const { hosts, reports } = await probing;
       // An adopted module assesses the same reports differently.
       const results = module.assess(inventory, reports).map(redactResult).map(withoutLog);
-      const unmounted = reports.filter(({ facts }) => 'disk.unmounted' in facts).map(({ host }) => host);
-      return { ...answers, results, unmounted };
+      const unmounted = reports.filter(({ facts }) => STATUS_FACTS.unmounted in facts).map(({ host }) => host);
+      return { results, hosts, unmounted };
     },
     async tryLogin(host, script, inputs) {
       const request = { script: context.assemble(script), inputs, signal };
@@ -240,17 +216,17 @@ export function createInspector(context: WorkerContext, signal: AbortSignal): In
   };
 }
 
-/** Repeats the checks until all of `must` pass or the deadline (seconds from now) is over. Returns the last answers. */
-export async function askUntilPassing(
+/** Repeats the checks until all checks in `must` pass, or until `deadlineSeconds` have passed. Returns the last round. */
+export async function pollChecks(
   context: WorkerContext,
   request: CheckRequest & { must: readonly string[]; deadlineSeconds: number },
   signal: AbortSignal,
-): Promise<ProbeAnswers> {
+): Promise<CheckRound> {
   const deadlineMs = context.store.clock.nowMs() + request.deadlineSeconds * 1000;
   for (;;) {
     const isOver = context.store.clock.nowMs() >= deadlineMs;
-    const found = await askProbes(context, request, signal);
-    if (isOver || notPassing(found.answers.results, request.must).length === 0) return found;
-    await delay(ASK_AGAIN_MS, undefined, { signal });
+    const found = await runChecks(context, request, signal);
+    if (isOver || notPassing(found.results, request.must).length === 0) return found;
+    await delay(POLL_MS, undefined, { signal });
   }
 }

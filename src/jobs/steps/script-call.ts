@@ -11,7 +11,7 @@ import type { LogStore } from '../store/run-log.ts';
 import type { Fallback } from './credentials.ts';
 import { getModule, type WorkerContext } from './worker-context.ts';
 
-/** What it takes to run a script on a host: its text, inputs and secrets, and a redactor for all secrets of the module. */
+/** All that it takes to run a script on a host. `redact` hides all secrets of the module in the script's output. */
 export interface ScriptCall {
   script: AssembledScript;
   inputs: Inputs;
@@ -19,13 +19,13 @@ export interface ScriptCall {
   redact: Redact;
 }
 
-/** Longer than any run waits for people: a run that was previewed by one version can be finished by the next. */
+/** How long Redis keeps a script. No run waits this long for people, so a run can be finished after its script has changed. */
 const SCRIPT_MEMORY_SECONDS = 90 * 24 * 3600;
 
 /** A script is stored again after this time, long before it expires. */
 const STORE_AGAIN_MS = 24 * 3_600_000;
 
-/** When this process last stored a script, by store and hash: once a day is enough, not once per host and step. */
+/** When this process last stored each script, by store and hash. Without it, a script would be stored for every host and step. */
 const storedMs = new WeakMap<LogStore, Map<string, number>>();
 
 async function storeScript(store: LogStore, script: AssembledScript): Promise<void> {
@@ -40,8 +40,8 @@ async function storeScript(store: LogStore, script: AssembledScript): Promise<vo
 }
 
 /**
- * The exact script that was planned: ours, which is also stored for workers that take over the run, or the one stored
- * by a worker of another version. Throws ConfigError when there is none.
+ * Returns exactly the script that was planned. If this worker has that script, it also stores it for the workers that may take
+ * over the run. Otherwise it reads the script that another worker has stored. Throws ConfigError if there is none.
  */
 export async function plannedScript(
   { assemble, store }: WorkerContext,
@@ -60,7 +60,7 @@ export async function plannedScript(
   });
 }
 
-/** The error for a missing credential. Without any in its file, the module it belongs to is not deployed yet. */
+/** Returns the error for a missing credential. If its file has no credential at all, the file's module is not deployed yet. */
 function missingCredential(
   { name, credentials, adoption }: Module,
   missing: string,
@@ -78,12 +78,13 @@ function missingCredential(
   });
 }
 
-/** A shorter secret of the worker may be a word that scripts report, such as `redis-01`. It is only redacted in logs. */
+/** A shorter secret of the worker may equal a word that scripts report, such as `redis-01`. So it is only redacted in logs. */
 const UNIQUE_LENGTH_MIN = 16;
 
 /**
- * Loads what a script needs on one host. It gets only the credentials that it names; one with `?` is empty if the module's
- * file lacks it. Throws ConfigError when the script has changed since the plan, or a credential is missing, also in `fallback`.
+ * Loads what a script needs on one host. The script gets only the credentials that its header names. A credential with `?` is
+ * empty if the module's file lacks it. Throws ConfigError if the script has changed since the plan, or if a credential is in
+ * neither the module's file nor `fallback`.
  */
 export async function loadScriptCall(
   context: WorkerContext,
@@ -105,7 +106,7 @@ export async function loadScriptCall(
     throw missingCredential(module, name, known);
   });
   const isHidden = ({ name }: Secret) => !module.credentials.some((spec) => spec.name === name && spec.isName);
-  // For `redact` in lib.sh.
+  // The function `redact` in lib.sh reads SECRET_NAMES.
   const inputs = { ...step.inputs, SECRET_NAMES: secrets.filter(isHidden).map(({ name }) => name) };
   const own = context.secrets ?? [];
   if (step.redactsAll === true) {

@@ -17,6 +17,7 @@ import type { Queues } from '../store/queues.ts';
 import type { LogStore, RunLog } from '../store/run-log.ts';
 import type { Credentials } from './credentials.ts';
 
+/** The connections and settings of a worker process. */
 export interface WorkerContext {
   store: LogStore;
   queues: Queues;
@@ -27,24 +28,24 @@ export interface WorkerContext {
   stepKinds: StepKinds;
   assemble: (script: string) => AssembledScript;
   credentials: Credentials;
-  /** The worker's own, to redact them. */
+  /** The worker's own secrets. They are redacted in whatever hosts print. */
   secrets?: readonly Secret[] | undefined;
-  /** Undefined: the worker has no token. */
+  /** It is undefined if the worker has no token for Hetzner. */
   hetzner?: Hetzner | undefined;
-  /** Undefined: platform.yaml has no apps.git. */
+  /** It is undefined if platform.yaml has no `apps.git`. */
   git?: Repository | undefined;
   knownHostsFile: string;
-  /** The ~/.ssh/known_hosts of the worker's user: `enroll` compares keys with it, nothing trusts it. */
+  /** The ~/.ssh/known_hosts of the worker's user. `enroll` compares keys with this file, but nothing trusts it. */
   userKnownHostsFile?: string | undefined;
   sshPort: number;
-  /** This process, in leases. */
+  /** The name of this process, as leases show it. */
   worker: string;
   leaseMs: number;
   /** A host that is unreachable for this long makes its work `unknown`, ms. */
   unreachableMs: number;
-  /** Checks the people behind a run against today's policy. Left out: there is no policy. */
+  /** Checks the people behind a run against today's policy. A worker without a policy lacks it. */
   findLostRights?: ((state: RunState) => LostRights) | undefined;
-  /** The active change freeze; undefined: changes are allowed. */
+  /** Returns the active change freeze, or undefined if changes are allowed. */
   changeFreeze: () => Promise<ChangeFreeze | undefined>;
   warn: (what: string, error: unknown) => void;
   /** Writes to the process's log, which nobody can change through Redis. */
@@ -117,7 +118,7 @@ type KindOf<S extends Step> = S extends { script: unknown }
 /** The table of all kinds of steps. */
 export type StepKinds = { [K in keyof StepsByKind]: KindOf<StepsByKind[K]> };
 
-/** The Hetzner project of the worker. Throws ConfigError when it has no token. */
+/** Returns the worker's Hetzner project. Throws ConfigError if the worker has no token. */
 export function requireProject({ hetzner }: Pick<WorkerContext, 'hetzner'>): Hetzner {
   if (hetzner !== undefined) return hetzner;
   throw new ConfigError("Can't use Hetzner Cloud: HCLOUD_TOKEN is not set.", {
@@ -126,10 +127,10 @@ export function requireProject({ hetzner }: Pick<WorkerContext, 'hetzner'>): Het
   });
 }
 
-/** Hosts of one run that are worked on at the same time. */
+/** The most hosts of one run that are worked on at the same time. */
 export const HOSTS_AT_ONCE = 52;
 
-/** Where to reach a host of the inventory. */
+/** Returns where to reach a host. Throws ConfigError if the host is not in the inventory. */
 export function getSshTarget(context: Pick<WorkerContext, 'inventory' | 'sshPort'>, name: string): SshTarget {
   const host = hostNamed(context.inventory, name);
   if (host === undefined) {
@@ -142,7 +143,7 @@ export function getSshTarget(context: Pick<WorkerContext, 'inventory' | 'sshPort
   return { host: name, address: host.privateIp, aliases, port: context.sshPort, user: host.user };
 }
 
-/** The module of a plan; its name was checked when the plan was made. */
+/** Returns the module that a plan names. Throws DefectError for an unknown name, because the planner has checked it. */
 export function getModule(context: WorkerContext, name: string): Module {
   const module = context.modules.find((candidate) => candidate.name === name);
   if (module !== undefined) return module;

@@ -17,7 +17,7 @@ import type { EventBody } from '../run/events.ts';
 import { decideFormat } from '../run/format.ts';
 import { currentStage } from '../run/preconditions.ts';
 import { type RunState, findHostState } from '../run/state.ts';
-import { askChecks, askUntilPassing } from '../steps/checks.ts';
+import { runChecks, pollChecks } from '../steps/checks.ts';
 import { HOSTS_AT_ONCE, getModule, type WorkerContext, type RunJob, type ReadJob } from '../steps/worker-context.ts';
 import { openLog } from '../store/run-log.ts';
 import { applyLocally } from './apply-step.ts';
@@ -113,7 +113,7 @@ async function finishStep(job: RunJob, step: string, problem: { reason: string; 
 
 async function takeBaseline(job: RunJob, state: RunState, step: string): Promise<void> {
   const module = getModule(job.context, moduleOfStep(state.plan, step));
-  const { results } = await askChecks(job.context, { module }, job.signal);
+  const { results } = await runChecks(job.context, { module }, job.signal);
   await appendIf(job, 'baseline', { type: 'step.baseline', step, passing: listPassing(results) });
 }
 
@@ -123,8 +123,8 @@ async function passGate(job: RunJob, state: RunState, step: Step): Promise<boole
   const must = state.steps.find(({ id }) => id === step.id)?.baseline ?? [];
   const module = getModule(job.context, moduleOfStep(state.plan, step.id));
   const request = { module, must, deadlineSeconds: step.gateSeconds };
-  const { answers } = await askUntilPassing(job.context, request, job.signal);
-  const failing = notPassing(answers.results, must);
+  const { results } = await pollChecks(job.context, request, job.signal);
+  const failing = notPassing(results, must);
   if (failing.length === 0) return true;
   const reason = `Still unhealthy after ${step.gateSeconds} s: ${sentenceOfChecks(failing)}`;
   await finishStep(job, step.id, { reason, fix: `Type \`status ${module.name}\` to see all checks.` });
@@ -174,7 +174,7 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
 }
 
 /** Runs a step that only checks something, and returns its events. */
-async function runChecks(job: ReadJob, step: Step): Promise<EventBody[]> {
+async function checkStep(job: ReadJob, step: Step): Promise<EventBody[]> {
   const { report, failure } = await getKind(job.context, step, 'check').check(job, step);
   const finished: EventBody = { type: 'step.finished', step: step.id, outcome: 'ok', reason: '', fix: '', ...failure };
   return report === undefined ? [finished] : [{ type: 'checks.answered', step: step.id, ...report }, finished];
@@ -182,7 +182,7 @@ async function runChecks(job: ReadJob, step: Step): Promise<EventBody[]> {
 
 async function performRead(job: ReadJob, next: ReadAction): Promise<EventBody[]> {
   if (next.do === 'preview') return [await takePreview(job, next)];
-  return next.do === 'decide-turn' ? decideTurn(job, next.host) : runChecks(job, getStep(job.state, next.step));
+  return next.do === 'decide-turn' ? decideTurn(job, next.host) : checkStep(job, getStep(job.state, next.step));
 }
 
 /** Performs an action that changes nothing, and logs its result unless the run has moved on meanwhile. */

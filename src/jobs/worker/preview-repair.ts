@@ -10,7 +10,7 @@ import { readManagement } from '../store/managed-modules.ts';
 import { hasTouched } from '../run/next-action.ts';
 import { toProblem } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
-import { askProbes } from '../steps/checks.ts';
+import { runChecks } from '../steps/checks.ts';
 import { getModule, type ReadJob } from '../steps/worker-context.ts';
 import { isRedisFailure } from '../store/redis.ts';
 
@@ -60,9 +60,9 @@ async function chooseRepair({ context, state, signal }: ReadJob): Promise<NamedR
     throw new RefusedError(`KeyBuzz has neither deployed nor adopted ${deployed.title}.`, { code, fix });
   }
   const [module = deployed] = withAdopted([deployed], management === 'adopted' ? [deployed.name] : []);
-  const { answers, reports } = await askProbes(context, { module }, signal);
+  const { results, reports } = await runChecks(context, { module }, signal);
   const choice = module.chooseRepair?.(context.inventory, reports, begun ?? plan.repairTarget ?? '');
-  if (choice === undefined) throw nothingToRepair(module, answers.results);
+  if (choice === undefined) throw nothingToRepair(module, results);
   const { refusal, ...repair } = choice;
   if (refusal !== undefined) throw new RefusedError(refusal.reason, { code, fix: refusal.fix });
   return repair;

@@ -21,7 +21,7 @@ import {
   type Preview,
 } from '../run/preview.ts';
 import { listPeers, listTurns, type Turn } from '../run/turns.ts';
-import { askChecks } from '../steps/checks.ts';
+import { runChecks } from '../steps/checks.ts';
 import { getModule, HOSTS_AT_ONCE, type WorkerContext, type ReadJob } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { openLog } from '../store/run-log.ts';
@@ -197,7 +197,7 @@ async function takeBaselines(
     if (step.kind !== 'checks' || !ids.includes(step.id)) return [];
     const module = getModule({ ...context, modules: all }, step.of ?? '');
     const { results, hosts } = await (step.hosts
-      ? askChecks(context, { module, hosts: step.hosts }, signal)
+      ? runChecks(context, { module, hosts: step.hosts }, signal)
       : inspector.runChecks(module));
     return [{ type: 'checks.answered', step: step.id, results, hosts }];
   });

@@ -6,7 +6,8 @@ import type { ReadJob } from '../steps/worker-context.ts';
 
 /**
  * Returns the objects that exist only on the nodes that these previews take out. Each object is listed as a change, so that
- * the plan shows it and an approval only covers the objects that it has shown. Throws like `takePreview`.
+ * the plan shows it and an approval only covers the objects that it has shown. Throws ExternalError if our own
+ * Redis doesn't answer.
  */
 export async function previewUnreplicated(
   { context, inspector }: ReadJob,

@@ -32,6 +32,17 @@ export const PreviewFacts = z
   .partial();
 export type PreviewFacts = z.infer<typeof PreviewFacts>;
 
+/** The keys of the facts in a status script's report that the engine reads. */
+export const STATUS_FACTS = {
+  /** It is `no` if the host has no trace of the module's service. */
+  installed: 'installed',
+  /** It is there if a volume with the module's data is not mounted. */
+  unmounted: 'disk.unmounted',
+} as const;
+
+/** A status script gives any fact this value when a service rejects our password. */
+export const WRONG_PASSWORD = 'wrong-password';
+
 /** True if a step has failed because someone else changed its target meanwhile. A rollback would undo their change. */
 export const isSuperseded = (facts: Readonly<Record<string, string>>): boolean => facts.outcome === 'replaced';
 

@@ -152,58 +152,58 @@ const OtherStep = StepBase.extend({ kind: z.string().regex(/^(?!script$|checks$)
 
 const StoredStep = z.union([ScriptStep, ChecksStep, OtherStep]);
 
-/** Where a host's stage stands in a rolling plan: see jobs/run/rolling.ts. */
+/** Says when a host has its turn in a rolling plan. jobs/run/rolling.ts schedules the turns. */
 const Turn = z.object({
   host: z.string(),
-  /** It starts once all turns of lower phases are over. */
+  /** The turn starts once all turns of lower phases are over. */
   phase: z.number().int(),
   /**
    * The clusters to which the host belongs. Two hosts of one cluster never have their turn at the same time. Each entry
    * is a module's name, such as `redis`, or a `role/subrole`.
    */
   clusters: z.array(z.string()),
-  /** ID of the step whose preview shows all that the host needs. */
+  /** The ID of the step whose preview shows all that the host needs. */
   survey: z.string(),
-  /** ID of a harmless step that doesn't wait for the turn. */
+  /** The ID of a harmless step that doesn't wait for the turn, such as a download. */
   preparation: z.string().optional(),
 });
 
-/** A part of a plan that belongs to one module: its steps are consecutive, and its locks are held only for them. */
+/** A part of a plan that belongs to one module. Its steps are consecutive, and the run holds its locks only for these steps. */
 export const Stage = z.object({
-  /** Unique in its plan: a module may have several stages. */
+  /** The ID is unique in its plan. A module may have several stages. */
   id: z.string(),
-  /** Module name; empty for what belongs to none. */
+  /** The module's name. It is empty if the stage belongs to no module. */
   module: z.string(),
   title: z.string(),
-  /** Modules that must be valid before this one. */
+  /** The modules that must be valid before this stage's module. */
   requires: z.array(z.string()),
-  /** IDs of the checks that must pass for modules that require this one. */
+  /** The IDs of the checks that must pass before a module that requires this stage's module. */
   requiredChecks: z.array(z.string()),
-  /** IDs of its steps. */
+  /** The IDs of the stage's steps. */
   steps: z.array(z.string()),
   locks: z.array(z.string()),
-  /** In a rolling plan, each stage has one. */
+  /** Every stage of a rolling plan has a turn, and no other stage has one. */
   turn: Turn.optional(),
 });
 export type Stage = z.infer<typeof Stage>;
 
-/** What a plan does to one module, in the policy's terms. The module is empty for what belongs to none. */
+/** What a plan does to one module, in the policy's terms. `module` is empty for work that belongs to no module. */
 const Scope = z.object({ verb: z.string(), module: z.string(), hosts: z.array(z.string()), risk: Risk });
 export type Scope = z.infer<typeof Scope>;
 
-/** The ordered steps a command would take: pure data, made from command, module and inventory. */
+/** The steps that a command would take, in order. A plan is pure data, made from the command, the modules and the inventory. */
 export const Plan = z.object({
   /** The command as a person types it: `deploy redis`. */
   title: z.string(),
   verb: z.string(),
-  /** What it is about, as people say it: "redis", "nginx on redis-02", "all modules". */
+  /** What the plan is about, as people say it: "redis", "nginx on redis-02", "all modules". */
   subject: z.string(),
-  /** Module name; empty for commands that belong to none (enroll). */
+  /** The module's name. It is empty for a command that belongs to no module, such as `enroll`. */
   module: z.string(),
   steps: z.array(StoredStep),
-  /** Names of the locks the run takes before its first change: the cluster and shared parts, sorted. */
+  /** The sorted names of the locks that the run takes before its first change. */
   locks: z.array(z.string()),
-  /** In order; every step belongs to one. Left out: the whole plan is one stage, see `listStages`. */
+  /** The stages in order. Every step belongs to one of them. Without stages, the whole plan is one stage: see `listStages`. */
   stages: z.array(Stage).optional(),
   /**
    * No stage needs another. The checks that they begin with all run first, at the same time, and a stage whose preview has
@@ -212,25 +212,25 @@ export const Plan = z.object({
   hasIndependentStages: z.boolean().optional(),
   /** The modules that got no stage. */
   leftOut: z.array(LeftOutModule).optional(),
-  /** Of `status <host>`. */
+  /** The modules that the host of `status <host>` belongs to. */
   membership: Membership.optional(),
-  /** The one host that it disturbs; left out: all hosts of its modules. */
+  /** The one host that the plan disturbs. Without it, the plan disturbs all hosts of its modules. */
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
-  /** The one app that it is about. Its namespace is left out if only the cluster can tell. */
+  /** The one app that the plan is about. The namespace is missing if only the cluster can tell it. */
   app: z.object({ name: z.string(), namespace: z.string().optional() }).optional(),
-  /** Commands to offer with its answer, such as those for the logs of the other nodes. */
+  /** Commands to offer with the answer, such as the commands for the logs of the other nodes. */
   alternatives: z.array(z.object({ command: z.string(), summary: z.string() })).optional(),
-  /** A problem in its preview refuses the run instead of pausing it: the next try must start from new checks. */
+  /** A problem in the preview refuses the run instead of pausing it, because the next try must start with new checks. */
   isRefusable: z.boolean().optional(),
-  /** It installs software, so credentials that are missing may be generated, except for adopted modules. */
+  /** The plan installs software, so the worker may generate missing credentials. It never does so for an adopted module. */
   isInstallation: z.boolean().optional(),
-  /** All rights to a run follow from these: see commands/planning/scopes.ts. Left out: one for each stage. */
+  /** All rights to a run follow from its scopes: see commands/planning/scopes.ts. Defaults to one scope for each stage. */
   scopes: z.array(Scope).optional(),
-  /** It repairs this host or slot; empty: whatever a check names. */
+  /** The host or slot that the plan repairs. If it is empty, the plan repairs whatever a check names. */
   repairTarget: z.string().optional(),
-  /** Refuse the run like this if it would change nothing. */
+  /** If the run would change nothing, it is refused with this reason and fix. */
   ifUnchanged: z.object({ reason: z.string(), fix: z.string() }).optional(),
-  /** Run even if required modules are not valid. They are still checked and shown, and it always needs approval. */
+  /** The run goes ahead even if required modules are not valid. Their checks are still shown, and the run always needs approval. */
   override: z.object({ reason: z.string() }).optional(),
 });
 export type Plan = z.infer<typeof Plan>;
@@ -241,7 +241,7 @@ export const BOT_ITSELF = 'keybuzz';
 /** Takes the place of a host's name for the repository `apps.git` of platform.yaml. */
 export const GIT = 'git';
 
-/** The stages of a plan in order; a plan for one module has one stage. */
+/** Returns the stages of a plan in order. A plan for one module has one stage. */
 export function listStages(plan: Plan): readonly Stage[] {
   const { title, module, locks, steps } = plan;
   return (
@@ -256,28 +256,28 @@ export function hasSeveralStages(plan: Plan): boolean {
   return listStages(plan).length > 1;
 }
 
-/** True for a plan with a stage for each host, of which several run at the same time. */
+/** True for a plan with a stage for each host. Several of its stages run at the same time. */
 export function isRolling(plan: Plan): boolean {
   return plan.stages?.[0]?.turn !== undefined;
 }
 
-/** Undefined if the plan has no such step. */
+/** Returns the stage that a step belongs to, or undefined if the plan has no such step. */
 export function stageOfStep(plan: Plan, stepId: string): Stage | undefined {
   return listStages(plan).find(({ steps }) => steps.includes(stepId));
 }
 
-/** The module whose scripts and credentials a step uses; empty for steps that belong to none. */
+/** Returns the module whose scripts and credentials a step uses. The name is empty if the step belongs to no module. */
 export function moduleOfStep(plan: Plan, stepId: string): string {
   return stageOfStep(plan, stepId)?.module ?? plan.module;
 }
 
-/** Names of the plan's modules, in order. */
+/** Returns the names of the plan's modules, in order. */
 export function listModules(plan: Plan): string[] {
   const names = listStages(plan).map(({ module }) => module);
   return [...new Set(names)].filter((name) => name !== '');
 }
 
-/** The steps of a stage, in the order of the plan. */
+/** Returns the steps of a stage, in the order of the plan. */
 export function stepsOfStage(plan: Plan, stage: Stage): Step[] {
   return plan.steps.filter(({ id }) => stage.steps.includes(id));
 }
@@ -297,21 +297,21 @@ export function isRollback(step: Step | undefined): step is Step & { undoes: str
   return step !== undefined && 'undoes' in step && step.undoes !== undefined;
 }
 
-/** True for a step that only measures another one. */
+/** True for a step that only measures the outage of another step. */
 export function isMeasurement(step: Step): step is ScriptStep & { measures: string } {
   return step.kind === 'script' && step.measures !== undefined;
 }
 
 /**
- * True when the clean-up of its stage deals with a step's failure, so that the step is never tried again. It doesn't when
- * checks find things worse than before the run, or work fails that comes after all clean-up: people must look at that.
+ * True if the clean-up of a stage deals with the failure of this step, so that the step is never tried again. People must look at
+ * two failures instead: checks that are worse than before the run, and work that comes after all clean-up steps.
  */
 export function isCoveredByCleanUp(plan: Plan, step: Step): boolean {
   const stage = stageOfStep(plan, step.id);
   const isComparison = step.kind === 'checks' && step.asBefore !== undefined;
   if (stage === undefined || isAlways(step) || isComparison) return false;
   const steps = stepsOfStage(plan, stage);
-  // A step without risk only measures: trying again would give the same verdict.
+  // A step without risk only measures, so trying it again would give the same verdict.
   const from = step.risk === 'none' ? 0 : steps.findIndex(({ id }) => id === step.id);
   return steps.slice(from).some(isAlways);
 }
@@ -321,7 +321,7 @@ export function riskAtLeast(risk: Risk, minimum: Risk): boolean {
   return RISKS.indexOf(risk) >= RISKS.indexOf(minimum);
 }
 
-/** The highest risk of the steps; `none` for no steps. */
+/** Returns the highest risk of the steps, or `none` if there are no steps. */
 export function highestRisk(steps: readonly Pick<Step, 'risk'>[]): Risk {
   return steps.reduce<Risk>((worst, step) => (riskAtLeast(step.risk, worst) ? step.risk : worst), 'none');
 }
@@ -331,7 +331,7 @@ export function isChange(step: Step): boolean {
   return isScript(step) ? step.mode === 'change' : 'places' in step;
 }
 
-/** True also for a step without a preview that does more than read, such as a test write. */
+/** True for a change, and also for a step that has no preview but does more than read, such as a test write. */
 export function hasEffect(step: Step): boolean {
   return isChange(step) || step.risk !== 'none';
 }
@@ -347,14 +347,14 @@ export function targetsOfStep(step: Step): string[] {
   return 'targets' in step ? step.targets : hostsOfStep(step);
 }
 
-/** What a stage does to its own module, on the hosts that its steps name. */
+/** Returns what a stage does to its own module, on the hosts that its steps name. */
 export function scopeOfStage(plan: Plan, stage: Stage): Scope {
   const steps = stepsOfStage(plan, stage);
   const hosts = [...new Set(steps.flatMap(targetsOfStep))];
   return { verb: plan.verb, module: stage.module, hosts, risk: highestRisk(steps) };
 }
 
-/** All that a plan touches. */
+/** Returns the scopes of a plan, which say all that the plan touches. */
 export function listScopes(plan: Plan): Scope[] {
   return plan.scopes ?? listStages(plan).map((stage) => scopeOfStage(plan, stage));
 }

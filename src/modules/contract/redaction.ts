@@ -3,13 +3,13 @@ import type { CheckResult, Explanation } from './checks.ts';
 
 type Explained = Explanation & { text: string };
 
-/** Edits a result, and each of its separate failures. */
+/** Applies an edit to a result, and to each of the result's separate failures. */
 function editEach(result: CheckResult, edit: (one: Explained) => Partial<Explanation>): CheckResult {
   const separate = result.separate?.map((one) => ({ ...one, ...edit(one) }));
   return { ...result, ...edit(result), ...(separate && { separate }) };
 }
 
-/** A check may quote any fact, and so any reply of a service. */
+/** Redacts every text of a result that looks like a secret. A check may quote any fact, and so any reply of a service. */
 export function redactResult(result: CheckResult): CheckResult {
   const findings = result.findings?.map(redactText);
   const apps = result.apps?.map((app) => ({ ...app, failure: redactText(app.failure) }));
@@ -25,7 +25,7 @@ export function redactResult(result: CheckResult): CheckResult {
   }));
 }
 
-/** For the run log, which must not contain the log of an app. */
+/** Removes the log lines that a result quotes. The run log is kept for good, so it must not contain the log of an app. */
 export function withoutLog(result: CheckResult): CheckResult {
   return editEach(result, ({ log }) => (log === undefined ? {} : { log: { ...log, text: '' } }));
 }

@@ -65,7 +65,7 @@ export const hostsSource: MonitorSource = {
   follows: () => true,
   listKeys: (module, { inventory }) => listCheckedHosts(module, inventory),
   async *observe({ context, probes, suppressions, everyMs, isRecheck }, { state: { watches } }) {
-    const { answers, unreachable, unenrolled } = probes;
+    const { unreachable, unenrolled } = probes;
     const latest = unreachable.length === 0 ? [] : await readLatestResults(context.store);
 
     async function observeHost(host: string): Promise<Observation[]> {
@@ -80,7 +80,7 @@ export const hostsSource: MonitorSource = {
       return [{ ...failure(host, reason), value: await readPower(context, host, watches[host]), ...impact }];
     }
 
-    const hosts = answers.hosts.map(({ host }) => host).filter((host) => host !== HETZNER);
+    const hosts = probes.hosts.map(({ host }) => host).filter((host) => host !== HETZNER);
     const rule = { ...CHECK_RULE, apartMs: HOST_PACE * everyMs * (isRecheck ? RECHECK_PACE : 1) };
     yield { observations: (await Promise.all(hosts.map(observeHost))).flat(), rule, covers: 'listed' };
   },

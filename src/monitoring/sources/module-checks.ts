@@ -51,7 +51,7 @@ export function listObservations(
 /** The results that may alert. An unmanaged module has none, and the settings of an adopted module are not ours to judge. */
 async function listAlerting({ context, module, probes, isAbsent }: Round): Promise<CheckResult[]> {
   if (isAbsent) return [];
-  const { results } = probes.answers;
+  const { results } = probes;
   const management = await readManagement(context.store, module.monitoring?.beginsWith ?? module.name);
   if (management !== 'adopted') return management === 'deployed' ? results : [];
   return results.filter(

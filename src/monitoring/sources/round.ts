@@ -1,4 +1,4 @@
-import type { ProbeAnswers } from '../../jobs/steps/checks.ts';
+import type { CheckRound } from '../../jobs/steps/checks.ts';
 import type { WorkerContext } from '../../jobs/steps/worker-context.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { AlertSource } from '../alerts/source.ts';
@@ -14,7 +14,7 @@ export interface Round {
   /** Lets a source read the alerts of other subjects. */
   alerts: Pick<AlertStore, 'subject' | 'subjects'>;
   module: Module;
-  probes: ProbeAnswers;
+  probes: CheckRound;
   /** No host has the module's service installed, and none should have it. */
   isAbsent: boolean;
   suppressions: Suppressions;

@@ -66,7 +66,7 @@ function observeUrls({ context: { inventory }, module, probes }: Round, host: st
 async function* observe(round: Round, poll: Poll): AsyncIterable<Report> {
   const { context, alerts, probes, suppressions } = round;
   const { watches } = poll.state;
-  const lists = probes.answers.results[0]?.services ?? {};
+  const lists = probes.results[0]?.services ?? {};
   const gone = await trackServices(round, poll, (host) => (suppressions.hosts.has(host) ? undefined : lists[host]));
   const subjects = await alerts.subjects();
   const isOurs = (service: HostService) => !isCovered(context, subjects, service);
@@ -89,7 +89,7 @@ async function* observe(round: Round, poll: Poll): AsyncIterable<Report> {
     return [...failures, ...recovering.map(([key]) => success(key))];
   }
 
-  const { hosts } = probes.answers;
+  const { hosts } = probes;
   const observations = hosts.flatMap(({ host, reason }): Observation[] => {
     if (isSkipped(host)) return [];
     const services = lists[host];

@@ -1,5 +1,5 @@
 import { capitalise, formatDuration } from '../../core/text.ts';
-import { gravestAnswer, measured } from '../../jobs/run/results.ts';
+import { worstStatus, measured } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { BACKUP } from '../../modules/backup/index.ts';
 import { isPassing } from '../../modules/contract/checks.ts';
@@ -25,7 +25,7 @@ export function backupResult(state: RunView): Message {
   const { module, steps } = state.plan;
   if (module !== BACKUP || steps.some(({ risk }) => risk !== 'safe')) return doneMessage(state, lines);
   const { noun, done } = state.words;
-  const worst = gravestAnswer(measured(state.steps).map(({ answer }) => answer));
+  const worst = worstStatus(measured(state.steps).map(({ answer }) => answer));
   if (!isPassing(worst)) return { mark: 'failed', title: [bold(`${capitalise(noun)} failed`)], lines };
   const title = say`${bold(done)} in ${formatDuration(workMs(state))}`;
   return { mark: worst === 'pass' ? 'healthy' : 'degraded', title, lines };

@@ -1,4 +1,4 @@
-import { gravestAnswer } from '../../jobs/run/results.ts';
+import { worstStatus } from '../../jobs/run/results.ts';
 import type { RunState, StepState } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { CHECKLIST_SECTIONS, type ChecklistLine as ModuleLine, type Module } from '../../modules/contract/module.ts';
@@ -74,7 +74,7 @@ function findChecks(
   const results =
     checks?.map((check) => step.checks.find((one) => one.check === check) ?? missing(check)) ?? step.checks;
   if (results.length === 0) return { answer: 'unknown', evidence: 'no results', at };
-  const answer = gravestAnswer(results.map((one) => one.answer));
+  const answer = worstStatus(results.map((one) => one.answer));
   return { answer, evidence: sumUp(module, results, checks?.length === 1), at };
 }
 
@@ -136,7 +136,7 @@ export function buildChecklist(state: RunState, modules: readonly Module[] = MOD
     return {
       section: CHECKLIST_SECTIONS[section],
       title,
-      answer: gravestAnswer(found.map(({ answer }) => answer)),
+      answer: worstStatus(found.map(({ answer }) => answer)),
       evidence: [...new Set(found.map(({ evidence }) => evidence))].join('; '),
       ...(at === undefined ? {} : { at }),
     };

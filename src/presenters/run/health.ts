@@ -1,6 +1,6 @@
 import { count, listNames } from '../../core/text.ts';
 import type { HostProblem } from '../../jobs/run/events.ts';
-import { gravestAnswer, groupChecks } from '../../jobs/run/results.ts';
+import { worstStatus, groupChecks } from '../../jobs/run/results.ts';
 import {
   findCausal,
   findOutages,
@@ -109,7 +109,7 @@ export function assessHealth(module: Checked, findings: Findings): Health {
   const { results, unreachable } = findings;
   const outages = findOutages(module.checks, results);
   const isDown = outages.some(({ answer }) => answer === 'fail');
-  const worst = outages.length > 0 ? 'unknown' : gravestAnswer(results.map(({ answer }) => answer));
+  const worst = outages.length > 0 ? 'unknown' : worstStatus(results.map(({ answer }) => answer));
   if (!isDown && (worst === 'pass' || worst === 'warn')) return { state: 'healthy', cause: '', isNodeDown: false };
   const isNodeDown = silentHosts(unreachable).length > 0 || results.some(({ stopped = [] }) => stopped.length > 0);
   const state = isDown ? 'down' : worst === 'fail' ? 'degraded' : 'unknown';

@@ -1,6 +1,6 @@
 import { capitalise, count, formatDuration, listNames } from '../../core/text.ts';
 import { readFacts } from '../../jobs/run/choose-hosts.ts';
-import { hasTouched, isBad } from '../../jobs/run/next-action.ts';
+import { hasTouched, isFailedOrUnknown } from '../../jobs/run/next-action.ts';
 import { hasReachedGoal } from '../../jobs/run/rollback.ts';
 import { measured } from '../../jobs/run/results.ts';
 import { type RunState, findStep } from '../../jobs/run/state.ts';
@@ -83,7 +83,7 @@ function describeGit(state: RunState): Text[] {
   return [
     ...nameCommit('Commit', commit),
     ...nameCommit('Reverted by', revert),
-    ...(revert !== undefined && (isBad(revert) || isReplaced)
+    ...(revert !== undefined && (isFailedOrUnknown(revert) || isReplaced)
       ? [say`${mark('degraded')} ${bold(differs)}: the commit was not reverted. ${`${revert.reason} ${fix}`.trim()}`]
       : []),
   ];
@@ -154,9 +154,9 @@ function describeFile(state: RunState): Text[] {
 
 function failedMessage(state: RunView, release: Release, style: RolloutStyle): Message {
   const { verdict, now, isSafe } = describeOutcome(state, release, style);
-  const { reason = '', fix = '' } = state.steps.find(isBad) ?? {};
+  const { reason = '', fix = '' } = state.steps.find(isFailedOrUnknown) ?? {};
   const [rollout, recover] = [findStep(state, 'rollout'), findStep(state, 'recover')];
-  const cause = rollout?.hosts.find(isBad)?.reason ?? reason;
+  const cause = rollout?.hosts.find(isFailedOrUnknown)?.reason ?? reason;
   const isUnseen =
     findStep(state, 'revert')?.hosts[0]?.changes.length === 1 &&
     rollout?.hosts.every(({ changes }) => changes.length === 0);
@@ -171,7 +171,9 @@ function failedMessage(state: RunView, release: Release, style: RolloutStyle): M
       ...describeGit(state),
       ...(isUnseen === true && release.applier !== '' ? [[lateSync]] : []),
       ...describeFile(state),
-      ...(recover !== undefined && isBad(recover) ? [quoted(`Could not check the rollback: ${recover.reason}`)] : []),
+      ...(recover !== undefined && isFailedOrUnknown(recover)
+        ? [quoted(`Could not check the rollback: ${recover.reason}`)]
+        : []),
     ],
     parts: excerptParts(readFacts(rollout), 'Log of '),
     actions: [{ id: 'status', value: release.app, label: 'Show status' }],

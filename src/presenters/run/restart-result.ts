@@ -1,6 +1,6 @@
 import { formatDuration, listNames } from '../../core/text.ts';
 import type { Change } from '../../jobs/run/events.ts';
-import { hasTouched, isBad } from '../../jobs/run/next-action.ts';
+import { hasTouched, isFailedOrUnknown } from '../../jobs/run/next-action.ts';
 import { isUnreplicated } from '../../jobs/run/preview.ts';
 import { mainSteps, measured, plannedSteps, stepsOfMeasurement, type PlannedStep } from '../../jobs/run/results.ts';
 import { findHostState, type RunState, type StepState } from '../../jobs/run/state.ts';
@@ -33,7 +33,8 @@ export function describeLeftovers({ steps }: RunState): Text[] {
 
 /** Explains why the steps of a measurement have no result. Undefined if no result was expected. */
 function explainMissing({ preview }: RunState, steps: readonly StepState[]): string | undefined {
-  const problem = steps.find(isBad) ?? preview?.leftOut?.find(({ step }) => steps.some(({ id }) => id === step));
+  const problem =
+    steps.find(isFailedOrUnknown) ?? preview?.leftOut?.find(({ step }) => steps.some(({ id }) => id === step));
   const wasStopped = steps.at(-1)?.hosts.some(({ status }) => status === 'ok') === true;
   return problem?.reason ?? (wasStopped ? 'The test writes ended too early.' : undefined);
 }

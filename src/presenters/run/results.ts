@@ -1,6 +1,6 @@
 import { count } from '../../core/text.ts';
 import { findLeftOut } from '../../jobs/run/next-action.ts';
-import { gravestAnswer, measured, newestChecks, plannedSteps } from '../../jobs/run/results.ts';
+import { worstStatus, measured, newestChecks, plannedSteps } from '../../jobs/run/results.ts';
 import type { RunSteps } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { listStages } from '../../modules/contract/plan.ts';
@@ -21,8 +21,8 @@ export function describePassed(results: readonly CheckResult[]): string {
 /** The run's verdict: the worst status in its checklist, or else among its results. */
 export function worstOfRun(state: RunView): Answer {
   const checklist = state.presenter.checklist?.(state);
-  if (checklist !== undefined) return gravestAnswer(checklist.lines.map(({ answer }) => answer));
-  return gravestAnswer([...measured(state.steps), ...newestOfRun(state)].map(({ answer }) => answer));
+  if (checklist !== undefined) return worstStatus(checklist.lines.map(({ answer }) => answer));
+  return worstStatus([...measured(state.steps), ...newestOfRun(state)].map(({ answer }) => answer));
 }
 
 /** The results of the checks that ran again after a restart or reboot, for the modules that KeyBuzz manages. */

@@ -1,6 +1,6 @@
 import { count, formatDuration, listNames } from '../../core/text.ts';
 import type { Remark } from '../../jobs/run/events.ts';
-import { isBad } from '../../jobs/run/next-action.ts';
+import { isFailedOrUnknown } from '../../jobs/run/next-action.ts';
 import { isHandover } from '../../jobs/run/preview.ts';
 import { mainSteps, measured } from '../../jobs/run/results.ts';
 import { TURNS_AT_ONCE } from '../../jobs/run/rolling.ts';
@@ -222,7 +222,7 @@ export function describePause(state: RunState): Required<Pick<Message, 'lines' |
   const failed = having(turns, 'failed');
   const lost = failed.filter(({ run }) =>
     mainSteps(run).some(({ step, progress }) =>
-      'isRepeated' in step ? isBad(progress) : step.kind === 'script' && progress.status === 'unknown',
+      'isRepeated' in step ? isFailedOrUnknown(progress) : step.kind === 'script' && progress.status === 'unknown',
     ),
   );
   const first = failed.length === 0 ? '' : `brings ${nameHosts(failed)} back, then `;

@@ -213,7 +213,7 @@ describe('alerts', () => {
     const result = { check: 'running', answer: 'pass' as const, value: '', text: '', services: { 'crm-01': [] } };
     const answers = { results: [result], hosts: [{ host: 'crm-01', outcome: 'ok' as const, reason: '' }] };
     const context = stub<WorkerContext>({ ...time, modules: [], inventory });
-    const probes = { answers, reports: [], unreachable: [] };
+    const probes = { ...answers, reports: [], unreachable: [] };
     const round = stub<Round>({ context, alerts: time.alerts, probes, suppressions: { hosts: new Set<string>() } });
     // Twenty passes push the failure out of the check's history, and the next round drops the check.
     for (let times = 0; times < 21; times += 1) await feed(time.alerts, servicesSource(hostServices), round);

@@ -7,7 +7,7 @@ import { openBase, type Base } from '../../../src/jobs/engine.ts';
 import { openLocks } from '../../../src/jobs/locks/locks.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
-import { askChecks } from '../../../src/jobs/steps/checks.ts';
+import { runChecks } from '../../../src/jobs/steps/checks.ts';
 import { openCredentials } from '../../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { openReadJob } from '../../../src/jobs/worker/preview-step.ts';
@@ -95,7 +95,7 @@ describe('a worker that loses its lease while it waits for hosts', () => {
   });
 
   it('aborts checks instead of reporting them as unknown', async () => {
-    await expect(askChecks(context(), { module: chaos }, abortWhenAsked())).rejects.toThrow('lease lost');
+    await expect(runChecks(context(), { module: chaos }, abortWhenAsked())).rejects.toThrow('lease lost');
   });
 
   it('does not blame the hosts when its own Redis is unreachable', async () => {
@@ -109,7 +109,7 @@ describe('a worker that loses its lease while it waits for hosts', () => {
         { ...(await openReadJob(context(), planned(), signal)), context: context(own) },
         { do: 'preview', locked: false },
       ),
-      askChecks(context(own), { module: chaos }, signal),
+      runChecks(context(own), { module: chaos }, signal),
     ];
     const answers = await Promise.allSettled(asking);
     await own.close();
