@@ -6,7 +6,7 @@ import type { LogStore } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
 import { createReportRetries } from './retries.ts';
 
-/** Removes the run from the outbox unless something was appended since. KEYS: outbox. ARGV: run, reported sequence. */
+/** Removes an ID from the outbox unless it has changed again. KEYS: outbox. ARGV: ID, the change that was reported. */
 const REPORTED = `
 if redis.call('HGET', KEYS[1], ARGV[1]) == ARGV[2] then return redis.call('HDEL', KEYS[1], ARGV[1]) end
 return 0`;
@@ -21,7 +21,7 @@ interface Reporting {
   gaveUp?: (id: string, error: unknown) => void;
 }
 
-/** Reports of runs or of alerts: their queue, their outbox (a hash: id -> newest change), and how to enqueue one. */
+/** The reports of runs or of alerts. The outbox is a hash from each ID to its newest change that is not reported yet. */
 interface ReportKind {
   name: 'report' | 'alert';
   outbox: string;
@@ -39,31 +39,23 @@ export function alertReports(prefix: string, queues: Queues): ReportKind {
 }
 
 /**
- * Calls the handler for each run or alert in the outbox. It leaves the outbox once the handler has succeeded and nothing was
- * appended meanwhile. The sweep enqueues what a crash or an outage left behind, each with its own backoff. A report
- * that was refused too often stays in the outbox for the next process.
+ * Calls the handler for each run or alert in the outbox, and removes it from the outbox when the handler has succeeded.
+ * BullMQ runs one job for each ID at a time, and queues another job if there was a change meanwhile. The sweep enqueues
+ * the reports whose job has failed or was lost.
  */
 export function consumeReports(reporting: Reporting, handle: (id: string) => Promise<void>): Closer {
   const { endpoint, store, kind, sweepMs, warn, concurrency } = reporting;
   const retries = createReportRetries(sweepMs);
 
-  async function handleOnce(id: string, seq: string): Promise<void> {
-    try {
-      await handle(id);
-      retries.succeeded(id);
-    } catch (error) {
+  async function report({ id }: { id: string }): Promise<void> {
+    const seq = await withRedisErrors(store.redis.hget(kind.outbox, id));
+    if (seq === null || !retries.isDue(id, seq)) return;
+    await handle(id).catch((error: unknown) => {
       if (retries.failed(id, seq, error)) reporting.gaveUp?.(id, error);
       throw error;
-    }
-  }
-
-  async function report({ id }: { id: string }): Promise<void> {
-    for (;;) {
-      const seq = await withRedisErrors(store.redis.hget(kind.outbox, id));
-      if (seq === null || !retries.isDue(id, seq)) return;
-      await handleOnce(id, seq);
-      if ((await withRedisErrors(store.redis.eval(REPORTED, 1, kind.outbox, id, seq))) === 1) return;
-    }
+    });
+    retries.succeeded(id);
+    await withRedisErrors(store.redis.eval(REPORTED, 1, kind.outbox, id, seq));
   }
 
   async function sweep(): Promise<void> {

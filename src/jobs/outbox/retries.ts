@@ -4,11 +4,11 @@ import { RefusedError } from '../../core/errors.ts';
 /** Longest pause between two tries of a failed report. The pause doubles each time. */
 const PAUSE_MS_MAX = 30_000;
 
-/** A refusal, unlike an outage, lasts until somebody changes something: it is retried less often, then given up. */
+/** Unlike an outage, a refusal lasts until somebody changes something. It is retried less often, and then given up. */
 const REFUSED_PAUSE_MS_MAX = 5 * 60_000;
 const REFUSALS_MAX = 8;
 
-/** This process never learns that another one has sent a report, or that its run has expired. */
+/** The memory is bounded because a bot never learns that another bot has sent a report, or that a run has expired. */
 const FAILURES_KEPT = 10_000;
 
 interface Failure {
@@ -21,16 +21,18 @@ interface Failure {
 
 /** Decides when a process retries failed reports. */
 interface ReportRetries {
-  /** Whether to try the report now; `seq` is the newest event it would show. */
+  /** Whether to try the report now. `seq` is the newest event that the report would show. */
   isDue(id: string, seq: string): boolean;
   succeeded(id: string): void;
-  /** True when the report is now given up: this process only tries again after a new event. */
+  /** Returns true if the report is now given up. This process then tries again only after a new event. */
   failed(id: string, seq: string, error: unknown): boolean;
 }
 
 /**
- * Each run has its own backoff. A report that is refused (RefusedError) eight times in a row, which takes about ten
- * minutes with the usual sweep, is given up until the run's next event or the next process.
+ * Gives each report its own backoff. A report that fails with RefusedError eight times in a row, which takes about ten
+ * minutes with the default sweep, is given up until its next event or the next process.
+ *
+ * BullMQ's backoff is not used, because it is shared by all bots and follows the wall clock (decision 0101).
  */
 export function createReportRetries(
   firstPauseMs: number,
