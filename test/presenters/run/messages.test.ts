@@ -102,7 +102,8 @@ describe('the messages of a run', () => {
       `result deploy-redis-${RUN}.log`,
     ]);
     const asking = buildThread(RUN, buildEvents(ASKED), () => approvers);
-    expect(asking.map(({ isBroadcast }) => isBroadcast)).toEqual([false, true]);
+    expect(asking.map(({ key }) => key)).toEqual(['plan-6', 'approval-1']);
+    expect(asking.filter(({ isBroadcast }) => isBroadcast).map(({ key }) => key)).toEqual(['approval-1']);
   });
 
   it('contain no reminder of a request that was answered before a bot could post it', () => {
