@@ -17,7 +17,7 @@ export interface AlarmRule {
   of: number;
   /** The check is repeated regularly, so that flapping can be told from a steady state. */
   isRepeated: boolean;
-  /** The same answer within this time counts once: several modules may probe the same host. */
+  /** An unchanged result counts only once within this time, because several modules may probe the same host. */
   apartMs: number;
 }
 
