@@ -1,4 +1,4 @@
-import type * as z from 'zod';
+import * as z from 'zod';
 import type { RunState } from '../../jobs/run/state.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
@@ -36,9 +36,9 @@ function runVerb<P extends Parameters, F extends Flags>(
   const descriptor: Verb = verb<P, F>({
     policy: [{ name, grantedBy: 'rules', approval: risk === 'none' ? 'never' : 'by risk' }],
     ...definition,
-    async prepare(context, args, text) {
+    async prepare(context, args) {
       const planned = await plan(args, context, { verb: name, title: format({ ...descriptor, flags: {} }, args) });
-      return 'plan' in planned ? prepareRun(context, { planned, text }, descriptor, args) : planned;
+      return 'plan' in planned ? prepareRun(context, planned, descriptor, args) : planned;
     },
   });
   return { ...descriptor, presenterOf: (planned) => variant?.(planned) ?? presenter };
@@ -72,10 +72,13 @@ export const CHECK_WORDS = wordsFor('check of', 'Checking', 'Checked', 'Check');
 export type ReadPresenter = Presenter & Required<Pick<Presenter, 'answer'>>;
 
 interface Reading<Facts> extends Partial<Omit<Presenter, 'answer'>> {
-  /** The `::fact` lines that the script prints, by name. If a host's facts don't match, the answer is "unknown". */
+  /** The `::fact` lines that each script prints, by name. If the facts of any host don't match, the answer is "unknown". */
   facts?: z.ZodType<Facts>;
-  /** What the run has found. It is only called after a success. */
-  answer: (run: RunView, facts: Facts) => Message | undefined;
+  /**
+   * What the run has found. It is only called after a success. `found` has an entry for each host on which a script
+   * has run, and is empty for a command without `facts`.
+   */
+  answer: (run: RunView, found: { host: string; facts: Facts }[]) => Message | undefined;
 }
 
 const NO_FACTS: CheckResult = { check: 'facts', answer: 'unknown', value: '', text: 'The facts are incomplete' };
@@ -84,9 +87,10 @@ const NO_FACTS: CheckResult = { check: 'facts', answer: 'unknown', value: '', te
 export function readVerb<P extends Parameters = typeof NONE, F extends Flags = typeof NONE, Facts = undefined>(
   definition: Omit<RunDefinition<P, F, ReadPresenter>, 'risk'> & Reading<Facts>,
 ): Verb {
-  const { facts: schema, answer, results } = definition;
+  const { facts, answer, results } = definition;
+  const schema = facts && z.array(z.object({ host: z.string(), facts })).nonempty();
   const parseFacts = ({ steps }: RunState) =>
-    schema?.safeParse(steps.at(-1)?.hosts.find(({ status }) => status === 'ok')?.facts);
+    schema?.safeParse(steps.flatMap(({ hosts }) => hosts).filter(({ status }) => status === 'ok'));
   return runVerb(
     { ...definition, risk: 'none' },
     {
@@ -95,8 +99,7 @@ export function readVerb<P extends Parameters = typeof NONE, F extends Flags = t
       results: (run) => (parseFacts(run)?.success === false ? [NO_FACTS] : results?.(run)),
       answer(run) {
         const parsed = parseFacts(run);
-        // Without a schema, `Facts` is undefined.
-        return parsed?.success === false ? undefined : answer(run, parsed?.data as Facts);
+        return parsed?.success === false ? undefined : answer(run, parsed?.data ?? []);
       },
     },
   );

@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import type { Origin } from '../../jobs/run/events.ts';
+import type { Origin, StartRequest } from '../../jobs/run/events.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isChange, type Plan } from '../../modules/contract/plan.ts';
 import type { Reply } from '../../presenters/reply.ts';
@@ -7,6 +7,7 @@ import { format } from '../grammar/format.ts';
 import type { Values } from '../grammar/spec.ts';
 import { withLocks } from '../planning/locks.ts';
 import { hashPlan, type PlannedRun } from '../planning/plan.ts';
+import { assertRisks } from '../planning/risks.ts';
 import { withScopes } from '../planning/scopes.ts';
 import { withScriptHashes } from '../planning/script-hashes.ts';
 import { isProposal, startForAssistant } from '../policy/assistants.ts';
@@ -38,28 +39,24 @@ export function mayStart(context: RequestContext, plan: Plan): boolean {
   return mayRunAll(context.policy, context.actor, listRequests({ plan: withScopes(plan, context) })).isAllowed;
 }
 
-interface RunRequest {
-  planned: PlannedRun;
-  /** The command in its normal form. */
-  text: string;
-}
-
 /**
  * Gives a plan its locks and scopes, and checks that the person may start it now. `values` are the arguments of
- * `command`. Throws RefusedError.
+ * `command`. Throws RefusedError, or DefectError for a plan with a wrong risk.
  */
 export async function prepareRun(
   context: RequestContext,
-  { planned, text }: RunRequest,
+  planned: PlannedRun,
   command: Verb,
   values: Values,
 ): Promise<Permitted> {
+  assertRisks(planned, command.risk);
+  const text = format(command, values);
   // A command without a name of its own in the policy is granted by the name of the read that it stands for.
   const grantedAs = command.policy.length === 0 ? command.readsAs : undefined;
   const locked = planned.unlockedBecause === undefined ? withLocks(planned.plan, context) : planned.plan;
   const plan = withScopes(locked, context, grantedAs);
-  const request = { text, planned: { ...planned, plan } };
-  const granted = authorise(context, listRequests(request.planned), planned.what ?? text);
+  const request = { command: text, plan, previewOnly: planned.previewOnly ?? false };
+  const granted = authorise(context, listRequests(request), planned.what ?? text);
   if (values['break-glass'] !== undefined) {
     const [reason, code] = [String(values['break-glass']), readCode(command, values)];
     authoriseBreakGlass(context, plan);
@@ -75,9 +72,9 @@ export async function prepareRun(
     const sentence = `Runs without approval, even during a freeze.${review}`;
     return { ...granted, needs: { approvals: 0, sentence }, run };
   }
-  const run = () => startRun(context, request, undefined);
-  const isProposed = isProposal(context.actor, request.planned);
-  if (!isProposed && (request.planned.previewOnly === true || !plan.steps.some(isChange))) return { ...granted, run };
+  const run = () => startRun(context, request);
+  const isProposed = isProposal(context.actor, request);
+  if (!isProposed && (request.previewOnly || !plan.steps.some(isChange))) return { ...granted, run };
   await refuseWhileFrozen(context, text, 'break-glass' in command.flags);
   return { ...granted, needs: approvalsNeeded(context, plan), run };
 }
@@ -98,10 +95,13 @@ function approvalsNeeded({ policy }: RequestContext, plan: Plan): NonNullable<Pe
   return { approvals, sentence: isSelfAllowed === true ? sentence : `${sentence} Nobody can approve their own run.` };
 }
 
-async function startRun(context: RequestContext, request: RunRequest, breakGlass: string | undefined): Promise<Reply> {
+async function startRun(
+  context: RequestContext,
+  request: Pick<StartRequest, 'command' | 'plan' | 'previewOnly'>,
+  breakGlass?: string,
+): Promise<Reply> {
   const { caller, actor, policy } = context;
-  const { previewOnly = false } = request.planned;
-  const plan = withScriptHashes(request.planned.plan, context.hashScript);
+  const plan = withScriptHashes(request.plan, context.hashScript);
   const { thread } = caller;
   // A read that was typed in a thread is answered for everyone there.
   const isPrivate = caller.identity.via === 'slack' && thread === undefined && !plan.steps.some(isChange);
@@ -113,20 +113,19 @@ async function startRun(context: RequestContext, request: RunRequest, breakGlass
   };
   const gate = gateFor(policy, plan);
   const run = {
-    command: request.text,
+    ...request,
     plan,
     planHash: hashPlan(plan),
     person: actor.person,
     origin,
     gate: breakGlass === undefined ? gate : { ...gate, approvals: 0 },
     interaction: caller.interaction,
-    previewOnly,
     ...(breakGlass === undefined
       ? {}
       : { breakGlass: { reason: breakGlass, isAlone: isAlone(policy, plan, actor.person) } }),
   };
   const started = await (actor.via === 'assistant' ? startForAssistant(context, run) : context.engine.startRun(run));
-  const warnings = previewOnly ? [] : missingApprovers(context, started.state);
+  const warnings = request.previewOnly ? [] : missingApprovers(context, started.state);
   return { kind: 'started', ...started, ...(warnings.length === 0 ? {} : { warnings }) };
 }
 

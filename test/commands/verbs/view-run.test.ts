@@ -3,8 +3,10 @@ import { changeVerb, readVerb } from '../../../src/commands/define/run-verbs.ts'
 import { viewRun } from '../../../src/commands/index.ts';
 import { planDisk } from '../../../src/commands/planning/host-status.ts';
 import { Plan } from '../../../src/modules/contract/plan.ts';
+import { plainText } from '../../../src/presenters/message/rich-text.ts';
+import { kernel } from '../../flow/commands/examples/kernel.ts';
 import { RunSimulator } from '../../helpers/run-simulator.ts';
-import { requested } from '../../helpers/runs.ts';
+import { changeStep, requested } from '../../helpers/runs.ts';
 
 const UNDO = { kind: 'adopt', id: 'adopt', title: 'Forget', risk: 'safe', module: 'redis', isUndo: true };
 
@@ -34,6 +36,27 @@ describe('a stored run', () => {
 
   it('gets neutral words if this version lacks its command', () => {
     expect(viewStored({ verb: 'defragment' }).words.done).toBe('Ran defragment on redis');
+  });
+});
+
+describe('a read on several hosts', () => {
+  function answerTo(versions: Record<string, string>) {
+    const { plan } = planDisk('');
+    const { state } = new RunSimulator(requested({ ...plan, steps: [changeStep('kernel', Object.keys(versions))] }));
+    const steps = state.steps.map((step) => ({
+      ...step,
+      hosts: step.hosts.map((one) => ({ ...one, status: 'ok' as const, facts: { version: versions[one.host] ?? '' } })),
+    }));
+    return kernel.presenterOf?.(plan).answer?.(viewRun({ ...state, steps }));
+  }
+
+  it('answers with the facts of every host', () => {
+    const { title = [] } = answerTo({ 'redis-01': '6.1', 'redis-02': '6.8' }) ?? {};
+    expect(plainText(title)).toBe('redis-01 runs Linux 6.1, redis-02 runs Linux 6.8');
+  });
+
+  it('has no answer if the facts of a later host are invalid', () => {
+    expect(answerTo({ 'redis-01': '6.1', 'redis-02': '' })).toBeUndefined();
   });
 });
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { readVerb } from '../../../../src/commands/define/run-verbs.ts';
 import { HOST } from '../../../../src/commands/grammar/parameters.ts';
 import { planHostRead } from '../../../../src/commands/planning/one-host.ts';
-import { code, say } from '../../../../src/presenters/message/rich-text.ts';
+import { code, join, say } from '../../../../src/presenters/message/rich-text.ts';
 
 export const kernel = readVerb({
   name: 'kernel',
@@ -18,5 +18,8 @@ export const kernel = readVerb({
       timeoutSeconds: 30,
     }),
   facts: z.object({ version: z.string().min(1) }),
-  answer: ({ plan }, { version }) => ({ title: say`${plan.subject} runs Linux ${code(version)}` }),
+  answer(_, found) {
+    const versions = found.map(({ host, facts }) => say`${host} runs Linux ${code(facts.version)}`);
+    return { title: join(versions, ', ') };
+  },
 });
