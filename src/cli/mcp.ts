@@ -4,7 +4,7 @@ import { openCommands } from '../commands/open.ts';
 import { VERBS } from '../commands/verbs/index.ts';
 import { findLogin, loadTerminalConfig } from '../config/index.ts';
 import { readTerminalEnvironment } from '../config/installation.ts';
-import { CommandError } from '../core/errors.ts';
+import { usageError } from '../core/errors.ts';
 import { createServer, type ServerOptions } from '../mcp/server.ts';
 import { buildTools } from '../mcp/tools.ts';
 import { MODULES } from '../modules/index.ts';
@@ -17,10 +17,10 @@ export async function runMcp(
   { version, warn }: Pick<ServerOptions, 'version' | 'warn'>,
 ): Promise<number> {
   if (args.length > 0 || process.stdin.isTTY) {
-    throw new CommandError('`mcp` is for an MCP client to start, without arguments.', {
-      code: 'KEYBUZZ_COMMAND_INVALID',
-      fix: 'To connect one, run `sudo keybuzz assistant add <login> <public key>`.',
-    });
+    throw usageError(
+      '`mcp` is for an MCP client to start, without arguments.',
+      'To connect one, run `sudo keybuzz assistant add <login> <public key>`.',
+    );
   }
   // Both need root. A model writes the requests, so none of them is read before root is dropped.
   const environment = readTerminalEnvironment();

@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { readPastTime } from '../commands/grammar/durations.ts';
 import { findLogin } from '../config/index.ts';
-import { CommandError, RefusedError } from '../core/errors.ts';
+import { RefusedError, usageError } from '../core/errors.ts';
 import { confirmSheet, parseSheet, printSheet, type Sheet } from './recovery-sheet.ts';
 import { restoreSelf } from './restore-self.ts';
 
@@ -29,7 +29,7 @@ export async function runRecovery(args: readonly string[], showProgress: (line: 
   const [restore, time] = /^restore keybuzz(?: --at[ =](\S+))?$/.exec(typed) ?? [];
   if (restore === undefined) {
     const fix = `Usage: keybuzz ${command} ${args[0] === 'backup' ? '[--confirm]' : '[--at <time>]'}`;
-    throw new CommandError(`Unexpected \`${args.slice(2).join(' ')}\`.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+    throw usageError(`Unexpected \`${args.slice(2).join(' ')}\`.`, fix);
   }
   const at = time === undefined ? Infinity : readPastTime(time, Date.now());
   return restoreSelf({ at, askForSheet, showProgress });

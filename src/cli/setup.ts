@@ -7,7 +7,7 @@ import {
   requirePackage,
   requireRoot,
 } from '../config/installation.ts';
-import { CommandError, ExternalError, RefusedError } from '../core/errors.ts';
+import { ExternalError, RefusedError, usageError } from '../core/errors.ts';
 import { count } from '../core/text.ts';
 import type { Message } from '../presenters/message/message.ts';
 import { runProgram } from '../process/program.ts';
@@ -42,8 +42,7 @@ interface Result {
 
 const render = (message: Message) => renderMessage(message, detectStyle(process.stdout)).join('\n');
 
-const invalid = (message: string, usage: string) =>
-  new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix: `Usage: ${usage}` });
+const invalid = (message: string, usage: string) => usageError(message, `Usage: ${usage}`);
 
 function hasFullSudo(login: string): Promise<boolean> {
   return runProgram('sudo', ['--list', '--other-user', login, '/bin/sh']).then(

@@ -43,6 +43,11 @@ export class KeybuzzError extends Error {
 /** The command is invalid. */
 export class CommandError extends KeybuzzError {}
 
+/** Returns the error for a command with a missing, unknown or malformed argument. */
+export function usageError(message: string, fix: string): CommandError {
+  return new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+}
+
 /** A configuration file or environment variable is invalid; nothing was started. */
 export class ConfigError extends KeybuzzError {}
 

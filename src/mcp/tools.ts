@@ -7,7 +7,7 @@ import type { Flag, Parameter } from '../commands/grammar/spec.ts';
 import { suggestion } from '../commands/grammar/suggest.ts';
 import { assistantAccess, REASON_LENGTH_MAX } from '../commands/policy/assistants.ts';
 import type { Verb } from '../commands/define/verb.ts';
-import { CommandError } from '../core/errors.ts';
+import { usageError, type CommandError } from '../core/errors.ts';
 import { Result } from './results.ts';
 
 /** A command as an assistant sees it. */
@@ -52,15 +52,11 @@ function describeVerb({ summary, examples, flags }: Verb, isRead: boolean): stri
 }
 
 function invalidInput([issue]: readonly z.core.$ZodIssue[], fields: readonly string[]): CommandError {
-  const code = 'KEYBUZZ_COMMAND_INVALID';
   if (issue?.code === 'unrecognized_keys') {
     const [key = ''] = issue.keys;
-    return new CommandError(`Unknown field ${shown(key)}.`, {
-      code,
-      fix: fields.length === 0 ? 'Leave it out.' : suggestion(key, fields),
-    });
+    return usageError(`Unknown field ${shown(key)}.`, fields.length === 0 ? 'Leave it out.' : suggestion(key, fields));
   }
-  return new CommandError(`\`${issue?.path.join('.')}\` is missing or invalid.`, { code, fix: issue?.message ?? '' });
+  return usageError(`\`${issue?.path.join('.')}\` is missing or invalid.`, issue?.message ?? '');
 }
 
 const toJsonSchema = (schema: z.ZodObject) => z.toJSONSchema(schema) as Tool['inputSchema'];

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
-import { CommandError, RefusedError } from '../core/errors.ts';
+import { RefusedError, usageError } from '../core/errors.ts';
 import { runProgram } from '../process/program.ts';
 import type { Setup } from './context.ts';
 import { readText, saveFile } from './files.ts';
@@ -10,13 +10,11 @@ import { findUser } from './users.ts';
 
 const PUBLIC_KEY = /^(?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+) [A-Za-z0-9+/]+={0,2}(?= |$)/;
 
-const invalid = (message: string, fix: string) => new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
-
 /** The key without its comment. Throws CommandError, which doesn't quote the text: it may be a private key. */
 async function readPublicKey(text: string): Promise<string> {
   const [key = ''] = PUBLIC_KEY.exec(text.trim()) ?? [];
   await runProgram('ssh-keygen', ['-l', '-f', '-'], { input: key }).catch(() => {
-    throw invalid('That is not a public SSH key.', 'Paste the line of its .pub file: ssh-ed25519 AAAA…');
+    throw usageError('That is not a public SSH key.', 'Paste the line of its .pub file: ssh-ed25519 AAAA…');
   });
   return key;
 }
@@ -66,10 +64,11 @@ async function allowSudo(setup: Setup, login: string, uid: number): Promise<void
 export async function addAssistant(setup: Setup, login: string, publicKey: string) {
   const key = await readPublicKey(publicKey);
   if (findPerson(login).slack === undefined) {
-    throw invalid(`${login} is not a login in policy.yaml.`, `Run \`sudo keybuzz people add ${login}\` first.`);
+    throw usageError(`${login} is not a login in policy.yaml.`, `Run \`sudo keybuzz people add ${login}\` first.`);
   }
   const user = await findUser(login);
-  if (user === undefined) throw invalid(`${login} has no login on this host.`, `Run \`sudo adduser ${login}\` first.`);
+  if (user === undefined)
+    throw usageError(`${login} has no login on this host.`, `Run \`sudo adduser ${login}\` first.`);
   await authoriseKey(setup, login, key);
   if (login !== 'root') await allowSudo(setup, login, user.uid);
   // With the person's settings or agent, ssh might log in with their own key.

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { LOGIN } from '../commands/grammar/parameters.ts';
-import { CommandError } from '../core/errors.ts';
+import { usageError, type CommandError } from '../core/errors.ts';
 import { SETUP_OPTIONS } from '../terminal/usage.ts';
 
 /** Somebody for policy.yaml. */
@@ -10,7 +10,7 @@ export interface NewPerson {
 }
 
 function invalid(message: string): CommandError {
-  return new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix: 'See `keybuzz setup --help`.' });
+  return usageError(message, 'See `keybuzz setup --help`.');
 }
 
 /** Reads `olga` or `olga:U024BE7LH`. Throws CommandError. */
@@ -18,7 +18,7 @@ export function parsePerson(text: string): NewPerson {
   const [, login = '', slackId] = /^([^:]+)(?::([UW][A-Z0-9]{2,20}))?$/.exec(text) ?? [];
   if (LOGIN.test(login)) return { login, slackId };
   const fix = 'Write it as `olga`, or with a Slack ID as `olga:U024BE7LH`.';
-  throw new CommandError(`\`${text}\` is not a login.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+  throw usageError(`\`${text}\` is not a login.`, fix);
 }
 
 function parseFlags(args: readonly string[]) {

@@ -5,7 +5,7 @@ import { listPolicyNames, openConfiguredPolicy } from '../commands/open.ts';
 import { parsePolicy } from '../commands/policy/schema.ts';
 import { loadTerminalConfig } from '../config/index.ts';
 import { readSettings } from '../config/installation.ts';
-import { CommandError, ConfigError, RefusedError } from '../core/errors.ts';
+import { ConfigError, RefusedError, usageError } from '../core/errors.ts';
 import { listNames } from '../core/text.ts';
 import { visibleText } from '../core/visible-text.ts';
 import { awaitHello, type Hello } from '../jobs/hello.ts';
@@ -163,7 +163,7 @@ export async function removePerson(setup: Setup, name: string): Promise<{ id: st
   const found = people.find(([, { logins }]) => logins.includes(name)) ?? people.find(([id]) => id === name);
   if (found === undefined) {
     const fix = `Name one of its people: ${listNames(people.map(([id]) => id))}.`;
-    throw new CommandError(`${name} is not in ${policyFile}.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+    throw usageError(`${name} is not in ${policyFile}.`, fix);
   }
   const [id, { logins }] = found;
   const before = visibleText(readFileSync(policyFile));

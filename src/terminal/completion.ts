@@ -2,7 +2,7 @@ import { isSource } from '../commands/grammar/parameters.ts';
 import { ALL, type Parameter, type Spec } from '../commands/grammar/spec.ts';
 import { offers } from '../commands/verbs/help.ts';
 import { buildGrammar, VERBS } from '../commands/verbs/index.ts';
-import { CommandError } from '../core/errors.ts';
+import { usageError } from '../core/errors.ts';
 import { quote, quoteAll } from '../core/quote.ts';
 import { MODULES } from '../modules/index.ts';
 import { OPTIONS, OWN_COMMANDS, SETUP_OPTIONS } from './usage.ts';
@@ -144,5 +144,5 @@ export function completionScript(args: readonly string[]): string {
   const shell = args.join(' ');
   if (shell === 'bash' || shell === 'zsh') return SHELLS[shell]();
   const fix = 'Usage: keybuzz completion bash|zsh';
-  throw new CommandError('`completion` needs the name of a supported shell.', { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+  throw usageError('`completion` needs the name of a supported shell.', fix);
 }

@@ -1,4 +1,4 @@
-import type { CommandError } from '../../core/errors.ts';
+import { usageError, type CommandError } from '../../core/errors.ts';
 import { findHost, listedHosts, type Host, type Selector } from '../../inventory/index.ts';
 import {
   isAppName,
@@ -13,7 +13,7 @@ import {
   readWord,
   shown,
   isSource,
-  usageError,
+  usageOf,
 } from './parameters.ts';
 import { ALL, type Flag, type Parameter, type Spec, type Values } from './spec.ts';
 import { nearest, suggestion } from './suggest.ts';
@@ -42,13 +42,13 @@ interface Known {
 const FILTER_FIELDS = ['role', 'subrole', 'stack'] as const;
 
 /** The known name that matches the word, ignoring case. Throws CommandError. */
-function pick(word: string, known: readonly string[], what: string, spec: Spec): string {
+function pick(word: string, known: readonly string[], what: string): string {
   const found = known.find((candidate) => candidate.toLowerCase() === word.toLowerCase());
   if (found !== undefined) return found;
-  throw usageError(`Unknown ${what} ${shown(word)}.`, spec, suggestion(word, known));
+  throw usageError(`Unknown ${what} ${shown(word)}.`, suggestion(word, known));
 }
 
-function readHost(word: string, names: KnownNames, spec: Spec): string {
+function readHost(word: string, names: KnownNames): string {
   const hosts = listedHosts(names);
   const host = findHost({ hosts }, word);
   if (host !== undefined) return host.name;
@@ -56,7 +56,6 @@ function readHost(word: string, names: KnownNames, spec: Spec): string {
     word,
     hosts.map(({ name }) => name),
     'host',
-    spec,
   );
 }
 
@@ -65,23 +64,23 @@ function meansHost(word: string, names: KnownNames): boolean {
   return /\w\.\w/.test(word) || findHost({ hosts: listedHosts(names) }, word) !== undefined;
 }
 
-function readManagedHost(word: string, names: KnownNames, spec: Spec): string {
-  const name = readHost(word, names, spec);
+function readManagedHost(word: string, names: KnownNames): string {
+  const name = readHost(word, names);
   const other = names.otherHosts.find((host) => host.name === name);
   if (other === undefined) return name;
   const fix = 'If it should, correct its ENV in servers.tsv.';
-  throw usageError(`KeyBuzz doesn't manage ${name}: it belongs to ${other.env}.`, spec, fix);
+  throw usageError(`KeyBuzz doesn't manage ${name}: it belongs to ${other.env}.`, fix);
 }
 
 /** One filter in the form that `parseFilter` reads: `role=db`, or a host's name. */
-function readFilter(text: string, names: KnownNames, spec: Spec): string {
+function readFilter(text: string, names: KnownNames): string {
   const [, typed = '', value = ''] = /^([^=]*)=(.*)$/.exec(text) ?? [];
   if (typed === '' || ['host', 'name'].includes(typed.toLowerCase())) {
-    return readHost(typed === '' ? text : value, names, spec);
+    return readHost(typed === '' ? text : value, names);
   }
-  const field = pick(typed, [...FILTER_FIELDS, 'host'], 'filter', spec) as (typeof FILTER_FIELDS)[number];
+  const field = pick(typed, [...FILTER_FIELDS, 'host'], 'filter') as (typeof FILTER_FIELDS)[number];
   const known = [...new Set(listedHosts(names).map((host) => host[field]))].filter((one) => one !== '');
-  return `${field}=${pick(value, known, field, spec)}`;
+  return `${field}=${pick(value, known, field)}`;
 }
 
 /** The selector for a filter's value, such as `role=db db-master-01`. */
@@ -95,10 +94,10 @@ export function modulesFor({ takesAll }: Parameter, { modules }: Pick<KnownNames
   return [...modules, ...(takesAll === true ? [ALL] : [])];
 }
 
-function readModule(parameter: Parameter, word: string, names: KnownNames, spec: Spec): string {
+function readModule(parameter: Parameter, word: string, names: KnownNames): string {
   const known = [...modulesFor(parameter, names), ...(parameter.choices ?? [])];
-  if (parameter.takesHost !== true) return pick(word, known, 'module', spec);
-  return pick(word, [...known, ...names.hosts.map(({ name }) => name)], 'module or host', spec);
+  if (parameter.takesHost !== true) return pick(word, known, 'module');
+  return pick(word, [...known, ...names.hosts.map(({ name }) => name)], 'module or host');
 }
 
 /** True for the full or bare name of one of these apps. */
@@ -136,35 +135,35 @@ export function readOne(
   // An app's own name wins over a module's other name.
   const isApp = parameter.takesApp === true && isKnownApp(text.toLowerCase(), names.apps ?? []);
   const word = (isModule && !isApp ? names.aliases?.get(text.toLowerCase()) : undefined) ?? text;
-  if (parameter.takesApp === true && meansApp(parameter, word.toLowerCase(), names)) return readApp(word, spec);
+  if (parameter.takesApp === true && meansApp(parameter, word.toLowerCase(), names)) return readApp(word);
   const isHost = parameter.takesHost === true && meansHost(word, names);
   switch (isHost ? 'host' : parameter.kind) {
     case 'topic':
-      return pick(word, [...verbs.map(({ name }) => name), ...modulesFor(parameter, names)], 'command or module', spec);
+      return pick(word, [...verbs.map(({ name }) => name), ...modulesFor(parameter, names)], 'command or module');
     case 'module':
-      return readModule(parameter, word, names, spec);
+      return readModule(parameter, word, names);
     case 'host':
-      return parameter.takesAll === true && word.toLowerCase() === ALL ? ALL : readManagedHost(word, names, spec);
+      return parameter.takesAll === true && word.toLowerCase() === ALL ? ALL : readManagedHost(word, names);
     case 'app':
-      return readApp(word, spec);
+      return readApp(word);
     case 'tag':
-      return readTag(word, spec);
+      return readTag(word);
     case 'run':
-      return readRun(word, spec);
+      return readRun(word);
     case 'lock':
-      return pick(word, names.locks, 'lock', spec);
+      return pick(word, names.locks, 'lock');
     case 'alert':
-      return readAlert(word, spec);
+      return readAlert(word);
     case 'until':
-      return readUntil(word, spec);
+      return readUntil(word);
     case 'person':
-      return readPerson(word, spec);
+      return readPerson(word);
     case 'choice':
-      return pick(word, parameter.choices ?? [], 'option', spec);
+      return pick(word, parameter.choices ?? [], 'option');
     case 'word':
       return readWord(word, spec);
     case 'filter':
-      return readFilter(word, names, spec);
+      return readFilter(word, names);
     case 'text':
       return word;
   }
@@ -174,8 +173,8 @@ export function readOne(
 export function missing(parameter: Parameter, { modules, locks }: KnownNames, spec: Spec): CommandError {
   const known = { module: modules, lock: locks };
   const { kind } = parameter;
-  const choice = kind === 'module' || kind === 'lock' ? suggestion('', known[kind]) : undefined;
-  return usageError(`\`${spec.name}\` needs ${parameter.summary}.`, spec, choice);
+  const choice = kind === 'module' || kind === 'lock' ? suggestion('', known[kind]) : usageOf(spec);
+  return usageError(`\`${spec.name}\` needs ${parameter.summary}.`, choice);
 }
 
 /** Parses a command's words by its spec; `text` is the normalised text they came from. Throws CommandError. */
@@ -186,7 +185,7 @@ export function readArguments(spec: Spec, words: Word[], text: string, known: Kn
   refuseConflicts(spec, values);
   const unclosed = given.find((word) => word.isUnclosed);
   if (unclosed !== undefined && !hasText) {
-    throw usageError(`The quote before ${shown(unclosed.text)} is not closed.`, spec);
+    throw usageError(`The quote before ${shown(unclosed.text)} is not closed.`, usageOf(spec));
   }
   let left = given;
   for (const [name, parameter] of parameters) {
@@ -201,7 +200,7 @@ export function readArguments(spec: Spec, words: Word[], text: string, known: Kn
     left = left.slice(taken.length);
   }
   const [extra] = left;
-  if (extra !== undefined) throw usageError(`Unexpected argument ${shown(extra.text)}.`, spec);
+  if (extra !== undefined) throw usageError(`Unexpected argument ${shown(extra.text)}.`, usageOf(spec));
   return values;
 }
 
@@ -259,10 +258,10 @@ function readReason(
   });
   if (inside !== undefined) {
     const message = `${shown(inside.text)} is inside the reason of \`--${flag.name}\`.`;
-    throw usageError(message, spec, `Put it before \`--${flag.name}\`, or put the reason in quotes.`);
+    throw usageError(message, `Put it before \`--${flag.name}\`, or put the reason in quotes.`);
   }
   const reason = [inline ?? '', readText(given, text)].join(' ').trim();
-  if (reason === '') throw usageError(`\`--${flag.name}\` needs a reason.`, spec);
+  if (reason === '') throw usageError(`\`--${flag.name}\` needs a reason.`, usageOf(spec));
   return { reason, taken: given.length };
 }
 
@@ -289,7 +288,7 @@ function readFlags(
     const { name, kind } = flag;
     const inline = inlineValue(word);
     if (kind === 'switch') {
-      if (inline !== undefined) throw usageError(`\`--${name}\` takes no value.`, spec);
+      if (inline !== undefined) throw usageError(`\`--${name}\` takes no value.`, usageOf(spec));
       values[name] = true;
     } else if (kind === 'text') {
       const { reason, taken } = readReason(spec, { name, word }, words.slice(index + 1), text);
@@ -306,8 +305,8 @@ function readFlags(
 function unknownFlag(spec: Spec, word: Word): CommandError {
   const [name = ''] = word.text.slice(2).split('=');
   const known = Object.keys(spec.flags).map((flag) => `--${flag}`);
-  const hint = known.length === 0 ? undefined : suggestion(`--${name}`, known);
-  return usageError(`Unknown flag ${shown(`--${name}`)}.`, spec, hint);
+  const hint = known.length === 0 ? usageOf(spec) : suggestion(`--${name}`, known);
+  return usageError(`Unknown flag ${shown(`--${name}`)}.`, hint);
 }
 
 /** The value of a flag that takes a host, a word or a number. Throws CommandError. */
@@ -318,21 +317,21 @@ export function readFlagValue(
   names: KnownNames,
 ): string | number {
   if (kind === 'host') {
-    if (given !== '') return readManagedHost(given, names, spec);
-    throw usageError(`\`--${name}\` needs the name of a host.`, spec);
+    if (given !== '') return readManagedHost(given, names);
+    throw usageError(`\`--${name}\` needs the name of a host.`, usageOf(spec));
   }
   if (kind === 'word') {
     if (isWord(given) || isLogin(given)) return given;
-    throw usageError(`\`--${name}\` needs a single word.`, spec);
+    throw usageError(`\`--${name}\` needs a single word.`, usageOf(spec));
   }
   if (/^\d{1,4}$/.test(given) && Number(given) >= 1 && Number(given) <= LIMIT_MAX) return Number(given);
-  throw usageError(`\`--${name}\` must be a number from 1 to ${LIMIT_MAX}.`, spec);
+  throw usageError(`\`--${name}\` must be a number from 1 to ${LIMIT_MAX}.`, usageOf(spec));
 }
 
 /** Throws CommandError when two of the given flags exclude each other. */
 export function refuseConflicts(spec: Spec, values: Values): void {
   for (const [name, { notWith }] of Object.entries(spec.flags)) {
     if (notWith === undefined || values[name] === undefined || values[notWith.name] === undefined) continue;
-    throw usageError(`You can't combine \`--${name}\` with \`--${notWith.name}\`.`, spec, notWith.why);
+    throw usageError(`You can't combine \`--${name}\` with \`--${notWith.name}\`.`, notWith.why);
   }
 }

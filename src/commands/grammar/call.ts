@@ -1,6 +1,6 @@
-import { CommandError } from '../../core/errors.ts';
+import { CommandError, usageError } from '../../core/errors.ts';
 import { isKnownApp, missing, readFlagValue, readOne, refuseConflicts, type KnownNames } from './arguments.ts';
-import { shown, usageError } from './parameters.ts';
+import { shown } from './parameters.ts';
 import type { Grammar, Parsed } from './parse.ts';
 import type { Parameter, Spec, Values } from './spec.ts';
 import { nearest, suggestion } from './suggest.ts';
@@ -17,21 +17,21 @@ export interface Call {
 const SYNTAX = /(?:^|\s)-|["'`\p{C}]/u;
 
 /** Any word may be the ID of a run, so its reader can't tell that a host was meant. */
-function refuseMistakenHost(word: string, { hosts, modules, apps = [] }: KnownNames, spec: Spec): void {
+function refuseMistakenHost(word: string, { hosts, modules, apps = [] }: KnownNames): void {
   const near = nearest(
     word,
     hosts.map(({ name }) => name),
   );
   if (near === word || isKnownApp(word, apps)) return;
-  if (modules.includes(word)) throw usageError(`${word} is a module.`, spec, 'Name one of its hosts, and a service.');
-  if (near !== undefined) throw usageError(`Unknown host ${shown(word)}.`, spec, suggestion(word, [near]));
+  if (modules.includes(word)) throw usageError(`${word} is a module.`, 'Name one of its hosts, and a service.');
+  if (near !== undefined) throw usageError(`Unknown host ${shown(word)}.`, suggestion(word, [near]));
 }
 
 function readParameter(parameter: Parameter, value: string, grammar: Grammar, spec: Spec): string {
   const read = (text: string) => readOne(parameter, { text }, grammar, spec);
   if (parameter.kind === 'filter') return joinWords(value.trim().split(/ +/).map(read));
   const word = read(value);
-  if (parameter.kind === 'run' && parameter.takesHost) refuseMistakenHost(word, grammar.names, spec);
+  if (parameter.kind === 'run' && parameter.takesHost) refuseMistakenHost(word, grammar.names);
   return word;
 }
 
@@ -67,7 +67,7 @@ export function readCall<V extends Spec>(call: Call, grammar: Grammar<V>): Parse
   }
   for (const [name, value] of Object.entries(call.arguments)) {
     if (typeof value === 'string' && SYNTAX.test(value)) {
-      throw usageError(`${shown(name)} contains a flag, a quote or a control character.`, verb, 'Give only its value.');
+      throw usageError(`${shown(name)} contains a flag, a quote or a control character.`, 'Give only its value.');
     }
   }
   return { verb, values: readValues(verb, call.arguments, grammar) };

@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { usageError } from '../../core/errors.ts';
 
 /** People forget longer silences, which then hide the next problem. */
 const SECONDS_MAX = 30 * 86_400;
@@ -23,10 +23,10 @@ export function secondsUntil(word: string, nowMs: number): number {
     ? durationSeconds(word)
     : Math.round((Date.parse(word.toUpperCase()) - nowMs) / 1000);
   if (seconds > 0 && seconds <= SECONDS_MAX) return seconds;
-  throw new CommandError(`\`${word}\` is not within the next ${SECONDS_MAX / 86_400} days.`, {
-    code: 'KEYBUZZ_COMMAND_INVALID',
-    fix: 'Choose another time: 1h, 2d, 2026-11-28T18:00Z.',
-  });
+  throw usageError(
+    `\`${word}\` is not within the next ${SECONDS_MAX / 86_400} days.`,
+    'Choose another time: 1h, 2d, 2026-11-28T18:00Z.',
+  );
 }
 
 /** The time (epoch ms) of `7d`, meaning 7 days ago, or of a time with its zone; undefined for anything else. */
@@ -44,8 +44,8 @@ export function readPastTime(word: string, nowMs: number): number {
   const day = word.slice(0, 10);
   const isValid = ms !== undefined && (!day.includes('-') || new Date(day).toISOString().startsWith(day));
   if (isValid && ms <= nowMs) return Math.floor(ms / 1000);
-  throw new CommandError(`\`${word}\` is ${isValid ? 'in the future' : 'not a valid time'}.`, {
-    code: 'KEYBUZZ_COMMAND_INVALID',
-    fix: 'Use 10m for 10 min ago, or a time with its zone, such as 2025-11-28T18:00:30+01:00.',
-  });
+  throw usageError(
+    `\`${word}\` is ${isValid ? 'in the future' : 'not a valid time'}.`,
+    'Use 10m for 10 min ago, or a time with its zone, such as 2025-11-28T18:00:30+01:00.',
+  );
 }

@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { usageError } from '../../core/errors.ts';
 import { isUntil } from './durations.ts';
 import { ALL, formatUsage, type Flag, type Parameter, type Spec } from './spec.ts';
 
@@ -63,9 +63,9 @@ const BREAK_GLASS = {
 /** Flags of commands that change hosts and may be needed alone at night. */
 export const BREAK_GLASS_FLAGS = { code: CODE, 'break-glass': BREAK_GLASS } as const;
 
-/** An error about a command's use: what is wrong, and a fix or else the correct usage. */
-export function usageError(message: string, spec: Spec, fix = `Usage: ${formatUsage(spec)}`): CommandError {
-  return new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+/** The fix for an invalid command if there is no better advice: "Usage: cancel <run>". */
+export function usageOf(spec: Spec): string {
+  return `Usage: ${formatUsage(spec)}`;
 }
 
 /** A typed word as errors show it: shortened, and in backticks. */
@@ -74,17 +74,17 @@ export function shown(word: string): string {
 }
 
 /** A run id as people paste it: in any case, with punctuation or backticks around it. */
-export function readRun(word: string, spec: Spec): string {
+export function readRun(word: string): string {
   const id = word.toLowerCase().replace(/^[^a-z0-9]+|[^a-z0-9]+$/g, '');
   if (/^[a-z0-9-]{1,40}$/.test(id)) return id;
-  throw usageError(`${shown(word)} is not a run ID.`, spec, 'Type `runs` to list them.');
+  throw usageError(`${shown(word)} is not a run ID.`, 'Type `runs` to list them.');
 }
 
 /** The name of an alert or of its subject. Only the form is checked; the lookup shows whether it exists. */
-export function readAlert(word: string, spec: Spec): string {
+export function readAlert(word: string): string {
   const name = word.toLowerCase();
   if (/^[a-z0-9][a-z0-9-]{0,50}$/.test(name)) return name;
-  throw usageError(`${shown(word)} is not an alert.`, spec, 'Type `alerts` to list them.');
+  throw usageError(`${shown(word)} is not an alert.`, 'Type `alerts` to list them.');
 }
 
 /** True for one word in the form of a name, a time or a code. */
@@ -95,7 +95,7 @@ export function isWord(word: string): boolean {
 /** Any word in lower case: a step, a host of a step, a code. */
 export function readWord(word: string, spec: Spec): string {
   if (isWord(word) && !word.startsWith('-')) return word.toLowerCase();
-  throw usageError(`${shown(word)} is not a valid name or code.`, spec);
+  throw usageError(`${shown(word)} is not a valid name or code.`, usageOf(spec));
 }
 
 /** True for `name` or `namespace/name`, as Kubernetes allows them. */
@@ -104,23 +104,23 @@ export function isAppName(word: string): boolean {
 }
 
 /** Only the form is checked; the cluster knows whether it exists. */
-export function readApp(word: string, spec: Spec): string {
+export function readApp(word: string): string {
   if (isAppName(word)) return word.toLowerCase();
-  throw usageError(`${shown(word)} is not the name of an app.`, spec, 'Type `apps` to list them.');
+  throw usageError(`${shown(word)} is not the name of an app.`, 'Type `apps` to list them.');
 }
 
 /** The tag of an image, in its own case, with or without a digest (github.com/opencontainers/distribution-spec). */
-export function readTag(word: string, spec: Spec): string {
+export function readTag(word: string): string {
   if (/^\w[\w.-]{0,127}(?:@sha256:[0-9a-f]{64})?$/.test(word)) return word;
   const fix = "Use a tag such as 1.9, or 1.9@sha256:<64 digits>. A release can't change the image's repository.";
-  throw usageError(`${shown(word)} is not a valid tag.`, spec, fix);
+  throw usageError(`${shown(word)} is not a valid tag.`, fix);
 }
 
 /** A time or a duration. */
-export function readUntil(word: string, spec: Spec): string {
+export function readUntil(word: string): string {
   const until = word.toLowerCase();
   if (isUntil(until)) return until;
-  throw usageError(`${shown(word)} is not a valid time.`, spec, 'Use 30m, 1h, 2d or a time such as 2026-11-28T18:00Z.');
+  throw usageError(`${shown(word)} is not a valid time.`, 'Use 30m, 1h, 2d or a time such as 2026-11-28T18:00Z.');
 }
 
 /** A login name, also from LDAP or Active Directory: `first.last`, `CORP\user`, `user@corp.example`. */
@@ -132,7 +132,7 @@ export function isLogin(word: string): boolean {
 }
 
 /** A person by policy key, Slack user id or login. Only the form is checked; the lookup shows whether they exist. */
-export function readPerson(word: string, spec: Spec): string {
+export function readPerson(word: string): string {
   if (isLogin(word) || /^@?[A-Za-z][A-Za-z0-9-]{0,39}$/.test(word)) return word;
-  throw usageError(`${shown(word)} is not a valid person.`, spec, 'Use a key of `people` in policy.yaml, or @name.');
+  throw usageError(`${shown(word)} is not a valid person.`, 'Use a key of `people` in policy.yaml, or @name.');
 }

@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { CommandError, usageError } from '../../core/errors.ts';
 import { BACKUP, restoreSteps, type RestoreRequest } from '../../modules/backup/index.ts';
 import { listSources, OFF_SITE, OWN_STATE, type Source } from '../../modules/backup/sources.ts';
 import { highestRisk, targetsOfStep, type Plan } from '../../modules/contract/plan.ts';
@@ -13,7 +13,7 @@ export const RECOVERY_COMMANDS = ['backup key', `restore ${OWN_STATE}`];
 function refuseRecovery(command: string): void {
   if (!RECOVERY_COMMANDS.includes(command)) return;
   const fix = `As root on the orchestrator, run keybuzz ${command}.`;
-  throw new CommandError(`\`${command}\` only works in a terminal.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+  throw usageError(`\`${command}\` only works in a terminal.`, fix);
 }
 
 /** Finds a source of backups by its name. Throws CommandError if nothing of that name is backed up. */
@@ -50,7 +50,7 @@ export function planWithSource(
   if (module !== BACKUP) {
     if (source === '') return planRequest({ verb, module }, sources);
     const fix = `Type \`${verb} ${module}\`.`;
-    throw new CommandError(`Unexpected argument \`${source}\`.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+    throw usageError(`Unexpected argument \`${source}\`.`, fix);
   }
   refuseRecovery(`${verb} ${source}`);
   const target = source === '' ? '' : findSource(source, sources).name;

@@ -1,4 +1,4 @@
-import { CommandError, ExternalError, KeybuzzError, type Choice } from '../../core/errors.ts';
+import { CommandError, ExternalError, KeybuzzError, usageError, type Choice } from '../../core/errors.ts';
 import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { shown } from '../grammar/parameters.ts';
@@ -14,9 +14,8 @@ import { readSentence, startsWithKeyword } from './sentence.ts';
 type Run = (context: CommandContext, command: Parsed<Verb>) => Promise<Reply>;
 
 const UNKNOWN = 'KEYBUZZ_COMMAND_UNKNOWN';
-const INVALID = 'KEYBUZZ_COMMAND_INVALID';
 /** Errors that only say that a word doesn't fit in its place. */
-const MISPLACED = [UNKNOWN, INVALID, 'KEYBUZZ_RUN_UNKNOWN'];
+const MISPLACED = [UNKNOWN, 'KEYBUZZ_COMMAND_INVALID', 'KEYBUZZ_RUN_UNKNOWN'];
 /** Errors that come before anything is done, and that other words may avoid. */
 const RESOLVABLE = [...MISPLACED, 'KEYBUZZ_ALERT_UNKNOWN', 'KEYBUZZ_SOURCE_UNKNOWN'];
 /** Refusals that tell the person how to go on, so the command is still worth offering. */
@@ -139,10 +138,5 @@ export async function resolveAndRun(context: CommandContext, text: string, run: 
     return resolve(context, words, error, run);
   }
   const fix = 'If it is new, use its full name: `<namespace>/<app>` or `<unit>.service`.';
-  return resolve(
-    context,
-    words,
-    new CommandError(`Unknown app or service in ${shown(words.join(' '))}.`, { code: INVALID, fix }),
-    run,
-  );
+  return resolve(context, words, usageError(`Unknown app or service in ${shown(words.join(' '))}.`, fix), run);
 }

@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { usageError } from '../../core/errors.ts';
 import type { AuditQuery } from '../../jobs/audit/search.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { verb, type CommandContext } from '../define/verb.ts';
@@ -14,10 +14,6 @@ const DAYS_DEFAULT = '30d';
 const ENTRIES_SHOWN = 20;
 /** For one file in Slack, or one reply in the terminal. */
 const EXPORT_BYTES_MAX = 8 * 1024 * 1024;
-
-function usageError(message: string, fix: string): CommandError {
-  return new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
-}
 
 function parseMoment(word: string, nowMs: number): number {
   const moment = momentBefore(word, nowMs);

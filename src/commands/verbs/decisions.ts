@@ -1,4 +1,4 @@
-import { RefusedError } from '../../core/errors.ts';
+import { RefusedError, usageError } from '../../core/errors.ts';
 import {
   abandonEvent,
   approvalEvent,
@@ -13,7 +13,7 @@ import type { Reply } from '../../presenters/reply.ts';
 import { approveCommand, nameToConfirm } from '../../presenters/run/plan.ts';
 import { readCode } from '../define/start-run.ts';
 import { verb, type Permitted, type Verb } from '../define/verb.ts';
-import { CODE, optional, REASON, RUN, usageError } from '../grammar/parameters.ts';
+import { CODE, optional, REASON, RUN } from '../grammar/parameters.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseSteering, authoriseVote, type RequestContext } from '../policy/request-context.ts';
@@ -88,7 +88,7 @@ export const approve: Verb = verb({
     const granted = authoriseVote(context, run, 'approve');
     if (args.approval !== '' && !/-\d+$/.test(args.approval)) {
       const fix = `Type \`${approveCommand(run, needsCode(context.policy, run))}\`.`;
-      throw usageError('Only the ID of an approval request can follow the run.', approve, fix);
+      throw usageError('Only the ID of an approval request can follow the run.', fix);
     }
     await refuseChangesWhileFrozen(context, run, text);
     // Even without an ID, it must not decide a request that replaces this one meanwhile.

@@ -1,3 +1,4 @@
+import { usageError } from '../../core/errors.ts';
 import { BACKUP } from '../../modules/backup/index.ts';
 import { ADOPTION } from '../../presenters/run/adoption.ts';
 import { backupResult } from '../../presenters/run/backup-result.ts';
@@ -8,7 +9,6 @@ import { upToDate } from '../../presenters/run/messages.ts';
 import type { Presenter, RunView } from '../../presenters/run/view.ts';
 import { changeVerb, wordsFor } from '../define/run-verbs.ts';
 import { mayStart } from '../define/start-run.ts';
-import type { Verb } from '../define/verb.ts';
 import {
   ALL_PACKAGES,
   BREAK_GLASS_FLAGS,
@@ -18,7 +18,6 @@ import {
   optional,
   shown,
   SOURCE,
-  usageError,
 } from '../grammar/parameters.ts';
 import { ALL, type Flag } from '../grammar/spec.ts';
 import { planAdoptAll } from '../planning/adopt-all.ts';
@@ -58,7 +57,7 @@ const DEPLOY: Presenter = {
 /** For a command that has done its job even if it has changed nothing. */
 const sayDone = ({ words }: RunView): string => words.done;
 
-export const plan: Verb = changeVerb({
+export const plan = changeVerb({
   name: 'plan',
   section: 'change',
   summary: 'Show what a deploy or update would change',
@@ -71,10 +70,10 @@ export const plan: Verb = changeVerb({
   examples: ['plan redis', 'plan all', 'plan update all'],
   plan({ module, prune, ...args }, sources) {
     const extra = module === 'update' ? prune && '--prune' : args.target || (args['all-packages'] && '--all-packages');
-    if (extra !== undefined) throw usageError(`Unexpected argument ${shown(extra)}.`, plan, 'Leave it out.');
+    if (extra !== undefined) throw usageError(`Unexpected argument ${shown(extra)}.`, 'Leave it out.');
     if (module !== 'update') return planRequest({ verb: 'plan', module, prune }, sources);
     if (args.target === '') {
-      throw usageError(`\`plan update\` needs ${MODULE_HOST_OR_ALL.summary}.`, plan, 'Try `plan update all`.');
+      throw usageError(`\`plan update\` needs ${MODULE_HOST_OR_ALL.summary}.`, 'Try `plan update all`.');
     }
     return { ...planUpdate(args, sources), previewOnly: true };
   },
@@ -184,7 +183,7 @@ const UNDO_ADOPTION: Presenter = {
   ),
 };
 
-export const adopt: Verb = changeVerb({
+export const adopt = changeVerb({
   name: 'adopt',
   section: 'setup',
   summary: 'Take over a service that already runs',
@@ -194,7 +193,7 @@ export const adopt: Verb = changeVerb({
   examples: ['adopt all', 'adopt redis', 'adopt redis --undo'],
   async plan({ module, undo }, context) {
     if (module !== ALL) return planRequest({ verb: 'adopt', module, undo }, context);
-    if (undo) throw usageError('`--undo` takes one module at a time.', adopt, 'Name it: `adopt <module> --undo`.');
+    if (undo) throw usageError('`--undo` takes one module at a time.', 'Name it: `adopt <module> --undo`.');
     authorise(context, [{ verb: 'adopt', module: undefined, targets: [] }], 'adopt modules');
     const names = context.modules.map(({ name }) => name);
     const management = await Promise.all(names.map((name) => context.engine.management(name)));

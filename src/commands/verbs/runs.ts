@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { CommandError, usageError } from '../../core/errors.ts';
 import { findHost, hostNamed } from '../../inventory/index.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
@@ -9,9 +9,9 @@ import type { Reply } from '../../presenters/reply.ts';
 import { withoutOutput } from '../../presenters/run/output.ts';
 import { serviceLogMessage } from '../../presenters/services-message.ts';
 import { readVerb, wordsFor, type ReadPresenter } from '../define/run-verbs.ts';
-import { verb, type CommandContext, type Verb } from '../define/verb.ts';
+import { verb, type CommandContext } from '../define/verb.ts';
 import { isKnownApp } from '../grammar/arguments.ts';
-import { HOST, optional, RUN, shown, usageError } from '../grammar/parameters.ts';
+import { HOST, optional, RUN, shown } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { nearest, suggestion } from '../grammar/suggest.ts';
 import type { PlannedRun } from '../planning/plan.ts';
@@ -155,10 +155,7 @@ export const runs = verb({
 
 function planServiceLog(context: CommandContext, [host = '', service = '', extra]: string[]): PlannedRun {
   if (service === '' || extra !== '') {
-    throw new CommandError(`\`logs ${host}\` needs the name of one service.`, {
-      code: 'KEYBUZZ_COMMAND_INVALID',
-      fix: `Type \`services ${host}\` to list them.`,
-    });
+    throw usageError(`\`logs ${host}\` needs the name of one service.`, `Type \`services ${host}\` to list them.`);
   }
   const { alternatives } = context;
   const plan = { ...planLogs({ host, service }, context).plan, ...(alternatives && { alternatives }) };
@@ -176,7 +173,7 @@ async function meansApp(engine: MonitoredEngine, word: string, next: string): Pr
   const apps = await engine.knownNames(APPS_MODULE);
   const isApp = word.includes('/') || isKnownApp(word, apps);
   if (next === '') return isApp || (apps.length > 0 && !RUN_SHAPE.test(word));
-  if (isApp) throw usageError(`Unexpected argument ${shown(next)}.`, logs, `Type \`logs ${word}\`.`);
+  if (isApp) throw usageError(`Unexpected argument ${shown(next)}.`, `Type \`logs ${word}\`.`);
   return false;
 }
 
@@ -188,7 +185,7 @@ const APP_LOGS: ReadPresenter = {
   failure: (run) => failedReadMessage(run, 'read the logs of'),
 };
 
-export const logs: Verb = readVerb({
+export const logs = readVerb({
   name: 'logs',
   section: 'inspect',
   summary: 'Read the log of a run, a service or an app',

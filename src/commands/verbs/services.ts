@@ -1,3 +1,4 @@
+import { usageError } from '../../core/errors.ts';
 import { hostNamed } from '../../inventory/index.ts';
 import { isRolling } from '../../modules/contract/plan.ts';
 import { moduleAnswer } from '../../presenters/answer-message.ts';
@@ -6,8 +7,7 @@ import { rolloutLayout } from '../../presenters/run/release.ts';
 import { scriptResults } from '../../presenters/run/results.ts';
 import type { Presenter } from '../../presenters/run/view.ts';
 import { changeVerb, readVerb, wordsFor } from '../define/run-verbs.ts';
-import type { Verb } from '../define/verb.ts';
-import { BREAK_GLASS_FLAGS, HOST, optional, shown, usageError } from '../grammar/parameters.ts';
+import { BREAK_GLASS_FLAGS, HOST, optional, shown } from '../grammar/parameters.ts';
 import { planRollingRestart } from '../planning/rolling.ts';
 import { planRestart, planServices } from '../planning/services.ts';
 import { planAppChange } from './apps.ts';
@@ -39,7 +39,7 @@ const ROLLING_RESTART: Presenter = {
     rollingReport(run, { nothingToDo: 'Nothing to restart', done: (hosts) => `${run.words.done} on ${hosts}` }),
 };
 
-export const restart: Verb = changeVerb({
+export const restart = changeVerb({
   name: 'restart',
   section: 'fix',
   summary: 'Restart a service, an app or a whole module',
@@ -61,16 +61,16 @@ export const restart: Verb = changeVerb({
     const isHost = hostNamed(sources.inventory, target) !== undefined;
     if (module === undefined && !isHost) {
       if (service === '') return planAppChange(sources, target, { verb: 'restart' });
-      throw usageError(`Unknown host ${shown(target)}.`, restart, `If it is an app, type \`restart ${target}\`.`);
+      throw usageError(`Unknown host ${shown(target)}.`, `If it is an app, type \`restart ${target}\`.`);
     }
     if (service === '') {
       if (module !== undefined) return planRollingRestart(module, sources);
       const fix = `Type \`services ${target}\` to list them.`;
-      throw usageError(`\`restart ${target}\` needs the name of a container or unit.`, restart, fix);
+      throw usageError(`\`restart ${target}\` needs the name of a container or unit.`, fix);
     }
     if (isHost) return planRestart({ host: target, service }, sources);
     const fix = `Name the host of ${service}, or type \`restart ${target}\` for all nodes.`;
-    throw usageError(`${target} is a module, not a host.`, restart, fix);
+    throw usageError(`${target} is a module, not a host.`, fix);
   },
   ...RESTART,
   variant: (plan) => (plan.app === undefined ? (isRolling(plan) ? ROLLING_RESTART : undefined) : APP_RESTART),

@@ -1,7 +1,7 @@
-import { RefusedError } from '../../core/errors.ts';
+import { RefusedError, usageError } from '../../core/errors.ts';
 import { readCode } from '../define/start-run.ts';
 import { verb, type Verb } from '../define/verb.ts';
-import { CODE, usageError } from '../grammar/parameters.ts';
+import { CODE, usageOf } from '../grammar/parameters.ts';
 import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseTotpReset } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
@@ -38,7 +38,7 @@ export const totp: Verb = verb({
       throw new RefusedError(`\`totp ${what}\` only works in the terminal.`, { code: 'KEYBUZZ_TERMINAL_ONLY', fix });
     }
     if (what !== 'enroll' && word === '') {
-      throw usageError(`\`totp ${what}\` needs a ${what === 'forget' ? 'person' : 'code'}.`, totp);
+      throw usageError(`\`totp ${what}\` needs a ${what === 'forget' ? 'person' : 'code'}.`, usageOf(totp));
     }
     if (what === 'forget') {
       const whose = resolveUser(context, word);

@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { usageError } from '../../core/errors.ts';
 import type { Host, Inventory } from '../../inventory/index.ts';
 import { SCHEDULES, TRANSFER_SECONDS } from '../contract/backups.ts';
 import type { Module } from '../contract/module.ts';
@@ -119,7 +119,7 @@ export interface RestoreRequest {
 function restoreVolume(site: Site<'stores'>, sources: readonly Source[], { at, isCopy }: RestoreRequest): Step[] {
   if (isCopy) {
     const fix = 'Type `validate backup off-site` to test it.';
-    throw new CommandError('The off-site copy can only be restored whole.', { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+    throw usageError('The off-site copy can only be restored whole.', fix);
   }
   const fetch: Task = {
     id: 'fetch',
@@ -154,7 +154,7 @@ export function restoreSteps(modules: readonly Module[], inventory: Inventory, r
   if (isCopy) return [copy];
   if (source.replace.length === 0) {
     const fix = `Type \`restore ${source.name} --copy\`, then follow docs/restore/${source.kind}.md.`;
-    throw new CommandError(`${source.name} must be restored by hand.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+    throw usageError(`${source.name} must be restored by hand.`, fix);
   }
   const last = onStore({
     id: 'last',

@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { usageError } from '../../core/errors.ts';
 import type { Host } from '../../inventory/index.ts';
 import type { CheckResult, NamedRepair } from '../contract/checks.ts';
 import type { Refusal } from '../contract/module.ts';
@@ -46,10 +46,10 @@ export function listRepairTasks<R extends string, State>(
 ): Task[] {
   const fitting = listFitting(repairs, site, target);
   if (fitting.length === 0) {
-    throw new CommandError(`${module} has no repair for \`${target}\`.`, {
-      code: 'KEYBUZZ_COMMAND_INVALID',
-      fix: `Type \`repair ${module}\`: it finds what needs one.`,
-    });
+    throw usageError(
+      `${module} has no repair for \`${target}\`.`,
+      `Type \`repair ${module}\`: it finds what needs one.`,
+    );
   }
   const hosts = listServers(site).filter(({ name }) => target === '' || name === target);
   const tasks = fitting.flatMap(({ name, takes, tasks: list }) =>
