@@ -8,7 +8,7 @@ import { DefectError, explainError } from '../src/core/errors.ts';
 import type { RunState } from '../src/jobs/run/state.ts';
 import { createKeys } from '../src/jobs/store/keys.ts';
 import { openSharedClock } from '../src/jobs/store/redis-clock.ts';
-import { openRedis, withRedisErrors } from '../src/jobs/store/redis.ts';
+import { openRedis } from '../src/jobs/store/redis.ts';
 import { openLog, type LogStore } from '../src/jobs/store/run-log.ts';
 import { escapeLines } from '../src/terminal/text.ts';
 
@@ -43,7 +43,7 @@ async function describeOpenRuns(): Promise<string[]> {
   const redis = openRedis(endpoint);
   try {
     const store = { redis, prefix, replicated: false, clock: openSharedClock(redis), appended: () => undefined };
-    const runIds = await withRedisErrors(redis.zrange(createKeys(prefix).open, 0, '-1'));
+    const runIds = await redis.zrange(createKeys(prefix).open, 0, '-1');
     return await Promise.all(runIds.map((runId) => describeRun(store, runId)));
   } finally {
     redis.disconnect();

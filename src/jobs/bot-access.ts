@@ -3,7 +3,6 @@ import * as z from 'zod';
 import { parseJson } from '../core/json.ts';
 import { BOT_USER } from './store/bot-user.ts';
 import { createKeys } from './store/keys.ts';
-import { withRedisErrors } from './store/redis.ts';
 
 /** How a bot was started. It names its connection to Redis after this, so `doctor` sees the bots that really run. */
 const BotProcess = z.object({
@@ -33,13 +32,13 @@ async function mayForge(redis: Redis, prefix: string, user: string): Promise<boo
     ['CONFIG', 'SET', 'dir', '/'],
     ['GEORADIUS', own, '0', '0', '1', 'm', 'STORE', own, 'STORE', keys.freeze],
   ];
-  const replies = await withRedisErrors(Promise.all(attempts.map((one) => redis.call('ACL', 'DRYRUN', user, ...one))));
+  const replies = await Promise.all(attempts.map((one) => redis.call('ACL', 'DRYRUN', user, ...one)));
   return replies.includes('OK');
 }
 
 /** The bots that are connected, and whether each could forge runs in Redis. Throws ExternalError. */
 export async function listBots(redis: Redis, prefix: string): Promise<(BotProcess & { mayForge: boolean })[]> {
-  const clients = String(await withRedisErrors(redis.client('LIST')));
+  const clients = String(await redis.client('LIST'));
   const connections = clients.matchAll(new RegExp(` name=${BOT_USER}:(\\S+) .* user=(\\S+)`, 'g'));
   const bots = [];
   for (const [, name = '', user = ''] of connections) {
@@ -51,7 +50,7 @@ export async function listBots(redis: Redis, prefix: string): Promise<(BotProces
 
 /** Whether anybody could forge runs by logging in as a user who has no password. Throws ExternalError. */
 export async function hasOpenUser(redis: Redis, prefix: string): Promise<boolean> {
-  for (const line of await withRedisErrors(redis.acl('LIST'))) {
+  for (const line of await redis.acl('LIST')) {
     const [, user = '', ...rules] = line.split(' ');
     if (rules.includes('on') && rules.includes('nopass') && (await mayForge(redis, prefix, user))) return true;
   }
@@ -63,7 +62,7 @@ export async function hasOpenUser(redis: Redis, prefix: string): Promise<boolean
  * Throws ExternalError.
  */
 export async function hasLocalPort(redis: Redis): Promise<boolean> {
-  const [, port] = await withRedisErrors(redis.config('GET', 'port'));
+  const [, port] = await redis.config('GET', 'port');
   // A Unix socket has neither address.
   const { localAddress, remoteAddress } = redis.stream;
   return port !== '0' && localAddress === remoteAddress;

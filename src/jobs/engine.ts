@@ -37,7 +37,7 @@ import { readOutput, withLogs } from './store/output.ts';
 import { consume, openQueues, type Queues } from './store/queues.ts';
 import { type SharedRateLimits, sharedRateLimits } from './store/rate-limiter.ts';
 import { openSharedClock } from './store/redis-clock.ts';
-import { withRedisErrors, openRedis } from './store/redis.ts';
+import { openRedis } from './store/redis.ts';
 import { cacheLogs, nextEvent, openLog, readEvents, type LogStore } from './store/run-log.ts';
 import type { Closer, ConsumeOptions, ReportOptions, Interaction } from './store/types.ts';
 import { firstBrokenEvent, readWritten } from './store/verify-chain.ts';
@@ -212,7 +212,7 @@ export function openEngine(options: EngineOptions, base = openBase(options)): En
     },
     exclusively: (name, work) => withLease(store.redis, keys.lease(name), work),
     ...decisionMethods(base, warn),
-    unreviewed: async () => loadAll(await withRedisErrors(store.redis.zrange(keys.unreviewed, 0, '-1'))),
+    unreviewed: async () => loadAll(await store.redis.zrange(keys.unreviewed, 0, '-1')),
     ...platformMethods(store),
     audit: openAudit(store),
     ...openFreeze(store),
@@ -223,9 +223,9 @@ export function openEngine(options: EngineOptions, base = openBase(options)): En
     firstBrokenEvent: async (runId) => firstBrokenEvent(await readWritten(store, checkRunId(runId))),
     async runs({ limit, openOnly, changesOnly }) {
       const from = openOnly ? keys.open : changesOnly ? keys.changes : keys.runs;
-      const ids = await withRedisErrors(
-        openOnly ? store.redis.zrange(from, 0, '-1') : store.redis.zrange(from, 0, `${limit - 1}`, 'REV'),
-      );
+      const ids = await (openOnly
+        ? store.redis.zrange(from, 0, '-1')
+        : store.redis.zrange(from, 0, `${limit - 1}`, 'REV'));
       const states = await loadAll(ids);
       states.sort((a, b) => b.requestedAt.localeCompare(a.requestedAt));
       return states.slice(0, limit);
@@ -248,7 +248,7 @@ export function openEngine(options: EngineOptions, base = openBase(options)): En
       consumeReports({ ...reporting, kind: runReports(prefix, queues), ...options }, handle),
     messageRefs: openMessageRefs({ ...store, toKey: (runId) => keys.messageRefs(checkRunId(runId)) }),
     nowMs: () => store.clock.nowMs(),
-    ping: () => withRedisErrors(store.redis.ping()).then(() => undefined),
+    ping: () => store.redis.ping().then(() => undefined),
     close: base.close,
   };
 }

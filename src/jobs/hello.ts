@@ -14,7 +14,7 @@ const nameChannel = (prefix: string, code: string) => createKeys(prefix).hello(s
 
 /** Tells the terminal that waits for this code; false if none does. Throws ExternalError. */
 export async function sendHello(store: { redis: Redis; prefix: string }, code: string, hello: Hello): Promise<boolean> {
-  return (await withRedisErrors(store.redis.publish(nameChannel(store.prefix, code), JSON.stringify(hello)))) > 0;
+  return (await store.redis.publish(nameChannel(store.prefix, code), JSON.stringify(hello))) > 0;
 }
 
 interface Waiting {
@@ -33,7 +33,7 @@ interface Waiting {
 export async function awaitHello({ endpoint, prefix, code, onListening, signal }: Waiting): Promise<Hello | undefined> {
   const redis = openRedis(endpoint);
   try {
-    await withRedisErrors(redis.subscribe(nameChannel(prefix, code)));
+    await redis.subscribe(nameChannel(prefix, code));
     onListening();
     const [, json] = (await withRedisErrors(once(redis, 'message', { signal }))) as [string, string];
     return Hello.parse(JSON.parse(json));

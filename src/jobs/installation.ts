@@ -6,7 +6,6 @@ import { ConfigError, isMissing } from '../core/errors.ts';
 import { openFreeze } from './approvals/change-freeze.ts';
 import { KEYBUZZ } from './audit/audit-log.ts';
 import { createKeys } from './store/keys.ts';
-import { withRedisErrors } from './store/redis.ts';
 import type { LogStore } from './store/run-log.ts';
 
 interface InstallationParts {
@@ -37,8 +36,8 @@ async function loadId({ store: { redis, prefix }, file, warn }: InstallationPart
   const saved = file === undefined ? undefined : await readId(file);
   if (saved !== undefined) return saved;
   const { installationIds } = createKeys(prefix);
-  const id = (await withRedisErrors(redis.srandmember(installationIds))) ?? randomUUID();
-  await withRedisErrors(redis.sadd(installationIds, id));
+  const id = (await redis.srandmember(installationIds)) ?? randomUUID();
+  await redis.sadd(installationIds, id);
   // A full disk must not keep the worker from reporting it.
   if (file !== undefined) await writeId(file, id).catch((error: unknown) => warn(`could not write ${file}`, error));
   return id;
@@ -54,10 +53,10 @@ export async function checkInstallation(parts: InstallationParts): Promise<() =>
   const id = await loadId(parts);
 
   async function check(): Promise<void> {
-    if ((await withRedisErrors(store.redis.sismember(installationIds, id))) === 1) return;
+    if ((await store.redis.sismember(installationIds, id)) === 1) return;
     await openFreeze(store).freeze(KEYBUZZ, 'its database has lost its data', randomUUID());
-    await withRedisErrors(store.redis.set(dataLoss, ''));
-    await withRedisErrors(store.redis.sadd(installationIds, id));
+    await store.redis.set(dataLoss, '');
+    await store.redis.sadd(installationIds, id);
   }
 
   await check();

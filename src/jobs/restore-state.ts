@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { Redis } from 'ioredis';
+import type { Redis } from 'ioredis';
 import type { RedisEndpoint } from '../config/index.ts';
 import { DefectError, RefusedError } from '../core/errors.ts';
 import { openFreeze } from './approvals/change-freeze.ts';
@@ -64,7 +64,7 @@ export async function requireEmptyRedis(endpoint: RedisEndpoint): Promise<void> 
   const redis = openRedis(endpoint);
   try {
     await checkDurability(redis);
-    if ((await withRedisErrors(redis.dbsize())) === 0) return;
+    if ((await redis.dbsize()) === 0) return;
   } finally {
     redis.disconnect();
   }
@@ -80,7 +80,8 @@ export async function requireEmptyRedis(endpoint: RedisEndpoint): Promise<void> 
  * now abandoned. Fencing numbers follow the clock, so new ones are above those on the hosts. Throws ExternalError.
  */
 export async function restoreState({ socket, database, prefix }: StateCopy, target: RedisEndpoint): Promise<string[]> {
-  const [copy, redis] = [new Redis({ path: socket, db: database }), openRedis(target)];
+  const source = { kind: 'socket', path: socket, db: database, username: undefined, password: undefined } as const;
+  const [copy, redis] = [openRedis(source), openRedis(target)];
   try {
     const store = { redis: copy, prefix, replicated: false, clock: openSharedClock(copy), appended: () => undefined };
     await openFreeze(store).freeze({ id: 'login:root', name: 'root' }, REASON, randomUUID());

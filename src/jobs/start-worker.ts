@@ -17,7 +17,7 @@ import { openCredentials, type Credentials } from './steps/credentials.ts';
 import type { WorkerContext } from './steps/worker-context.ts';
 import type { LogStore } from './store/append.ts';
 import { saveActionRequest } from './audit/hetzner-requests.ts';
-import { withRedisErrors, checkDurability } from './store/redis.ts';
+import { checkDurability } from './store/redis.ts';
 import type { Closer } from './store/types.ts';
 import { startAdvancing } from './worker/worker.ts';
 
@@ -82,7 +82,7 @@ async function openCheckedCredentials(settings: WorkerSettings): Promise<Credent
 async function waitForRedis(redis: Redis, { sweepMs, warn }: WorkerSettings): Promise<void> {
   for (;;) {
     try {
-      await withRedisErrors(redis.ping());
+      await redis.ping();
       return;
     } catch (error) {
       if (error instanceof RedisAccessError) throw error;
@@ -159,7 +159,7 @@ export async function startWorker(
   const stop = await startAdvancing(context, { endpoint, concurrency: RUNS_AT_ONCE, sweepMs });
   return {
     async ping() {
-      await withRedisErrors(base.store.redis.ping());
+      await base.store.redis.ping();
     },
     async close() {
       await Promise.all([stop(), stopAlongside?.(), unwatchData()]);

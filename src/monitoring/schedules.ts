@@ -22,7 +22,7 @@ export async function syncSchedules(
   isCurrent: (stored: JobSchedulerJson) => boolean | Promise<boolean>,
 ): Promise<void> {
   // BullMQ would wait for its first connection forever, and hold up the shutdown.
-  await withRedisErrors(redis.ping());
+  await redis.ping();
   const { Queue } = await import('../jobs/store/bullmq.ts');
   const queue = new Queue(name, { connection: redis, prefix: `{${prefix}}`, skipMetasUpdate: true });
   queue.on('error', () => undefined);

@@ -6,7 +6,6 @@ import { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
 
 /** A change freeze that a person has started. */
 export const Freeze = z.object({ person: Person, reason: z.string(), at: z.string() });
@@ -50,7 +49,7 @@ export function notFrozen(): RefusedError {
 
 /** Reads the active freeze. Throws DefectError when it can't be parsed: then nothing may be changed either. */
 export async function readFreeze({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): Promise<Freeze | undefined> {
-  const text = await withRedisErrors(redis.get(createKeys(prefix).freeze));
+  const text = await redis.get(createKeys(prefix).freeze);
   if (text === null) return undefined;
   const parsed = Freeze.safeParse(parseJson(text));
   if (parsed.success) return parsed.data;

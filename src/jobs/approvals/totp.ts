@@ -7,7 +7,7 @@ import type { Origin, Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors, requireReplicas } from '../store/redis.ts';
+import { requireReplicas } from '../store/redis.ts';
 
 /** RFC 6238 with the parameters that every authenticator app supports. */
 const PARAMETERS = { issuer: 'KeyBuzz', algorithm: 'SHA1', digits: 6, period: 30 } as const;
@@ -116,7 +116,7 @@ async function useCode(store: LogStore, base32: string, { person, via, code, int
   const [used, counter] = [keys.totpUsed(person.id), keys.totpTries(person.id)];
   if (!/^\d{6}$/.test(code)) throw refuse('A one-time code has 6 digits.', 'KEYBUZZ_TOTP_WRONG', AGAIN);
   const lock = (place: string) => keys.totpLock(person.id, place);
-  const lockedMs = await withRedisErrors(redis.eval(TRY, 2, counter, lock(via), via, TRIES_MAX, FIRST_LOCK_SECONDS));
+  const lockedMs = await redis.eval(TRY, 2, counter, lock(via), via, TRIES_MAX, FIRST_LOCK_SECONDS);
   if (lockedMs !== 0) {
     const [minutes, elsewhere] = [Math.ceil(Number(lockedMs) / 60_000), via === 'slack' ? 'the terminal' : 'Slack'];
     const fix = `Try again in ${minutes} min, or in ${elsewhere}. If someone else tried to use your codes, tell an admin.`;
@@ -127,9 +127,7 @@ async function useCode(store: LogStore, base32: string, { person, via, code, int
   const delta = createGenerator(base32, '').validate({ token: code, timestamp: nowMs, window: SKEW_STEPS });
   if (delta === null) throw refuse('Wrong one-time code.', 'KEYBUZZ_TOTP_WRONG', AGAIN);
   const step = Math.floor(nowMs / 1000 / PARAMETERS.period) + delta;
-  const accepted = await withRedisErrors(
-    redis.eval(USE, 4, used, counter, ...PLACES.map(lock), step, interaction, USED_SECONDS),
-  );
+  const accepted = await redis.eval(USE, 4, used, counter, ...PLACES.map(lock), step, interaction, USED_SECONDS);
   if (replicated) await requireReplicas(redis);
   if (accepted === 0) throw refuse('This one-time code was already used.', 'KEYBUZZ_TOTP_USED', AGAIN);
 }
@@ -141,7 +139,7 @@ export function openTotp(store: LogStore, key: Secret | undefined): Totp {
   const auditLog = openAuditLog(store);
   const encryption = deferEncryption(key);
   const readSecret = async (person: Person): Promise<string | undefined> => {
-    const encrypted = await withRedisErrors(redis.hget(keys.totp, person.id));
+    const encrypted = await redis.hget(keys.totp, person.id);
     return encrypted === null ? undefined : encryption().decrypt(encrypted, person.id);
   };
 
@@ -159,12 +157,12 @@ export function openTotp(store: LogStore, key: Secret | undefined): Totp {
       if (current !== undefined) await useCode(store, current, typed);
       const secret = new Shared({ size: SECRET_BYTES }).base32;
       const encrypted = encryption().encrypt(secret, person.id);
-      await withRedisErrors(redis.set(keys.totpPending(person.id), encrypted, 'EX', PENDING_SECONDS));
+      await redis.set(keys.totpPending(person.id), encrypted, 'EX', PENDING_SECONDS);
       return { uri: createGenerator(secret, person.id).toString(), secret };
     },
     async confirm(typed) {
       const { person } = typed;
-      const encrypted = await withRedisErrors(redis.get(keys.totpPending(person.id)));
+      const encrypted = await redis.get(keys.totpPending(person.id));
       if (encrypted === null) {
         const fix = `Type \`totp enroll\` first, and confirm within ${PENDING_SECONDS / 60} min.`;
         throw refuse('There is nothing to confirm.', 'KEYBUZZ_TOTP_NOT_PENDING', fix);
@@ -172,11 +170,11 @@ export function openTotp(store: LogStore, key: Secret | undefined): Totp {
       await useCode(store, encryption().decrypt(encrypted, person.id), typed);
       const effect = { key: keys.totp, command: 'HSET' as const, args: [person.id, encrypted] };
       await auditLog.enter(() => Promise.resolve({ body: { type: 'totp.enrolled', person }, effect }));
-      await withRedisErrors(redis.del(keys.totpPending(person.id)));
+      await redis.del(keys.totpPending(person.id));
     },
     async forget(whose, by, interaction) {
       const effect = { key: keys.totp, command: 'HDEL' as const, args: [whose.id] };
-      const isThere = async () => (await withRedisErrors(redis.hexists(keys.totp, whose.id))) === 1;
+      const isThere = async () => (await redis.hexists(keys.totp, whose.id)) === 1;
       const outcome = await auditLog.enter(async () => {
         if (await isThere()) return { body: { type: 'totp.forgotten', person: by, whose }, effect };
         throw refuse(`${whose.name} has no one-time codes.`, 'KEYBUZZ_TOTP_NOT_ENROLLED', 'There is nothing to reset.');
@@ -185,7 +183,7 @@ export function openTotp(store: LogStore, key: Secret | undefined): Totp {
     },
     async listLocked(people) {
       const countLocks = (person: string) => redis.exists(PLACES.map((via) => keys.totpLock(person, via)));
-      const locks = await withRedisErrors(Promise.all(people.map(countLocks)));
+      const locks = await Promise.all(people.map(countLocks));
       return people.filter((_, index) => locks[index] !== 0);
     },
   };

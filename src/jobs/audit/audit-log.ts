@@ -6,7 +6,7 @@ import { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors, requireReplicas } from '../store/redis.ts';
+import { requireReplicas } from '../store/redis.ts';
 import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 
 /** The author of entries that no command caused: a new policy, and the freeze after Redis has lost its data. */
@@ -122,7 +122,7 @@ const PAGE_LENGTH = 200;
 
 async function* readPages(redis: LogStore['redis'], key: string): AsyncGenerator<WrittenEvent> {
   for (let from = '-'; ;) {
-    const page = await withRedisErrors(redis.xrange(key, from, '+', 'COUNT', PAGE_LENGTH));
+    const page = await redis.xrange(key, from, '+', 'COUNT', PAGE_LENGTH);
     for (const [id, fields] of page) {
       from = `(${id}`;
       yield parseWritten(fields[1]);
@@ -153,21 +153,19 @@ export function openAuditLog({ redis, prefix, clock, replicated }: Omit<LogStore
     };
     const hash = hashJson(open);
     AuditLogEvent.parse({ ...open, hash });
-    return withRedisErrors(
-      redis.eval(
-        ENTER,
-        3,
-        key,
-        effect?.key ?? key,
-        interaction === undefined ? key : idempotency.key(interaction),
-        open.previous,
-        open.seq,
-        JSON.stringify({ ...open, hash }),
-        hash,
-        interaction === undefined ? '' : IDEMPOTENCY_SECONDS,
-        effect?.command ?? '',
-        ...(effect?.args ?? []),
-      ),
+    return redis.eval(
+      ENTER,
+      3,
+      key,
+      effect?.key ?? key,
+      interaction === undefined ? key : idempotency.key(interaction),
+      open.previous,
+      open.seq,
+      JSON.stringify({ ...open, hash }),
+      hash,
+      interaction === undefined ? '' : IDEMPOTENCY_SECONDS,
+      effect?.command ?? '',
+      ...(effect?.args ?? []),
     );
   }
 
@@ -175,7 +173,7 @@ export function openAuditLog({ redis, prefix, clock, replicated }: Omit<LogStore
     // After a slow reply, this process's clock lags. An entry could then get an earlier time than the entry before it.
     await clock.sync(0);
     for (;;) {
-      const [newest] = await withRedisErrors(redis.xrevrange(key, '+', '-', 'COUNT', 1));
+      const [newest] = await redis.xrevrange(key, '+', '-', 'COUNT', 1);
       const last = { seq: Number.parseInt(newest?.[0] ?? '0', 10), hash: newest?.[1][3] ?? '' };
       // After reading the head: if another bot handles the interaction now, the head changes and ENTER refuses.
       if (interaction !== undefined && (await idempotency.isKnown(interaction))) return 'repeated';
@@ -211,7 +209,7 @@ const ENDS_AT_ONCE = 200;
 export async function enterEnds(store: LogStore): Promise<void> {
   const { ends: key } = createKeys(store.prefix);
   await openAuditLog(store).enter(async () => {
-    const members = await withRedisErrors(store.redis.srandmember(key, ENDS_AT_ONCE));
+    const members = await store.redis.srandmember(key, ENDS_AT_ONCE);
     if (members.length === 0) return undefined;
     // Malformed members are removed, too: they would come up in every sweep.
     const runs = members.flatMap(parseEnd);

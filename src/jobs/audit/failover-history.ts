@@ -5,7 +5,6 @@ import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { RunState } from '../run/state.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import { openLog, type LogStore } from '../store/run-log.ts';
 
 /** Verbs that move a module's primary. */
@@ -24,7 +23,7 @@ function skipUnreadable(error: unknown): undefined {
 async function newestProof(store: LogStore, verb: string, module: string): Promise<Proof | undefined> {
   const key = createKeys(store.prefix).runsByCommand(verb, module);
   for (let from = 0; ; from += PAGE) {
-    const ids = await withRedisErrors(store.redis.zrange(key, `${from}`, `${from + PAGE - 1}`, 'REV'));
+    const ids = await store.redis.zrange(key, `${from}`, `${from + PAGE - 1}`, 'REV');
     for (const id of ids) {
       const state = await openLog(store, id).refresh().catch(skipUnreadable);
       const proof = state === undefined ? undefined : extractProof(state);

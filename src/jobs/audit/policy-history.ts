@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { parseJson } from '../../core/json.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import { KEYBUZZ, openAuditLog } from './audit-log.ts';
 
 /** One version of policy.yaml. */
@@ -21,7 +20,7 @@ export type PolicyVersion = z.infer<typeof PolicyVersion>;
 export async function recordPolicy(store: LogStore, { hash, accounts }: PolicyVersion): Promise<void> {
   const key = createKeys(store.prefix).policy;
   async function propose() {
-    const last = PolicyVersion.safeParse(parseJson((await withRedisErrors(store.redis.get(key))) ?? '')).data;
+    const last = PolicyVersion.safeParse(parseJson((await store.redis.get(key)) ?? '')).data;
     if (last?.hash === hash) return undefined;
     const before = last?.accounts ?? [];
     const added = accounts.filter((account) => !before.includes(account));

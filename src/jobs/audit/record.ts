@@ -2,7 +2,6 @@ import { hashJson } from '../../core/hash.ts';
 import type { LogStore } from '../store/append.ts';
 import { openIdempotencyKeys } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import { openAuditLog, type AuditLogBody } from './audit-log.ts';
 
 /** Refusals, and decisions about alerts: entries that change nothing else in the same write. */
@@ -24,7 +23,7 @@ const tidy = (text: string) => text.replace(/\b\d{6}\b/g, '******').slice(0, TEX
 
 async function countRefusal({ redis, prefix }: LogStore, person: string): Promise<number> {
   const counter = createKeys(prefix).refusals(person.replace(/^slack:.*/, 'slack:'));
-  return Number(await withRedisErrors(redis.eval(COUNT, 1, counter, DAY_SECONDS)));
+  return Number(await redis.eval(COUNT, 1, counter, DAY_SECONDS));
 }
 
 /** Adds an entry to the audit log, once per interaction. Throws ExternalError when Redis does not answer. */

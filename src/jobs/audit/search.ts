@@ -3,7 +3,6 @@ import { RunEvent, type Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { readEntries } from '../store/log-entries.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 import { openAuditLog, parseEnd, parseEntry, RunsEnded, type AuditLogBody, type AuditLogEvent } from './audit-log.ts';
 import { verify, type Verified } from './verify.ts';
@@ -111,15 +110,15 @@ async function listRuns(store: LogStore, { sinceMs, untilMs }: AuditQuery): Prom
   const keys = createKeys(store.prefix);
   // In the order in which a run passes through them, so that none slips through.
   const active = new Set([
-    ...(await withRedisErrors(redis.zrange(keys.open, 0, '-1'))),
-    ...(await withRedisErrors(redis.smembers(keys.ends))).flatMap(parseEnd).map(({ run }) => run),
+    ...(await redis.zrange(keys.open, 0, '-1')),
+    ...(await redis.smembers(keys.ends)).flatMap(parseEnd).map(({ run }) => run),
   ]);
   for await (const { at, body } of openAuditLog(store).written()) {
     if (Date.parse(String(at)) < sinceMs) continue;
     for (const { run } of RunsEnded.safeParse(body).data?.runs ?? []) active.add(run);
   }
-  const within = await withRedisErrors(redis.zrevrangebyscore(keys.runs, untilMs, sinceMs));
-  const before = await withRedisErrors(redis.zrevrangebyscore(keys.runs, `(${sinceMs}`, '-inf'));
+  const within = await redis.zrevrangebyscore(keys.runs, untilMs, sinceMs);
+  const before = await redis.zrevrangebyscore(keys.runs, `(${sinceMs}`, '-inf');
   return [...within, ...before.filter((run) => active.has(run))];
 }
 

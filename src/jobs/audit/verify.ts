@@ -3,7 +3,6 @@ import { count } from '../../core/text.ts';
 import { RunEvent } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import { readLastSeq } from '../store/run-log.ts';
 import { firstBrokenEvent, isLinked, readWritten, type WrittenEvent } from '../store/verify-chain.ts';
 import { AuditLogBody, KEYBUZZ, openAuditLog, parseEnd, RunsEnded } from './audit-log.ts';
@@ -43,7 +42,7 @@ export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Pr
 }
 
 async function isListed({ redis, prefix }: LogStore, run: string): Promise<boolean> {
-  return (await withRedisErrors(redis.zscore(createKeys(prefix).runs, run))) !== null;
+  return (await redis.zscore(createKeys(prefix).runs, run)) !== null;
 }
 
 /** Ids of the runs that have a log, listed or not. */
@@ -53,7 +52,7 @@ async function loggedRuns({ redis, prefix }: LogStore): Promise<Set<string>> {
   let cursor = '0';
   do {
     const pattern = `${(before ?? '').replace(/[[\]?*\\]/g, '\\$&')}*${after ?? ''}`;
-    const [next, names] = await withRedisErrors(redis.scan(cursor, 'MATCH', pattern, 'COUNT', 1000));
+    const [next, names] = await redis.scan(cursor, 'MATCH', pattern, 'COUNT', 1000);
     for (const name of names) found.add(name.slice((before ?? '').length, name.length - (after ?? '').length));
     cursor = next;
   } while (cursor !== '0');
@@ -102,7 +101,7 @@ async function verifyAuditLog(store: LogStore) {
 async function findMissingEnds(store: LogStore, ended: readonly string[]): Promise<AuditFault[]> {
   const missing = new Set(ended);
   // The set `ends` is read first, because a sweep may move its members to the audit log meanwhile.
-  const members = await withRedisErrors(store.redis.smembers(createKeys(store.prefix).ends));
+  const members = await store.redis.smembers(createKeys(store.prefix).ends);
   for (const { run } of members.flatMap(parseEnd)) missing.delete(run);
   for await (const { body } of openAuditLog(store).written()) {
     for (const { run } of RunsEnded.safeParse(body).data?.runs ?? []) missing.delete(run);
@@ -127,7 +126,7 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
 
 /** Recomputes every hash chain, compares the logs with the list of runs, and ended runs with the audit log. */
 export async function verify(store: LogStore): Promise<Verified> {
-  const ids = await withRedisErrors(store.redis.zrange(createKeys(store.prefix).runs, 0, '-1', 'REV'));
+  const ids = await store.redis.zrange(createKeys(store.prefix).runs, 0, '-1', 'REV');
   // Read before the logs: runs may end meanwhile.
   const auditLog = await verifyAuditLog(store);
   const { faults } = auditLog;

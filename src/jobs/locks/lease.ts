@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { BusyError } from '../../core/errors.ts';
-import { withRedisErrors } from '../store/redis.ts';
 
 /**
  * Renews a lease, and returns 0 if another worker has it. An expired lease that nobody has taken is renewed, too. On an
@@ -29,7 +28,7 @@ return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')`;
 
 /** Claims a key for `forMs`. Returns false if another worker has claimed it, unless the clock was set back since. */
 export async function tryClaim(redis: Redis, key: string, worker: string, forMs: number): Promise<boolean> {
-  return (await withRedisErrors(redis.eval(CLAIM, 1, key, worker, forMs))) === 'OK';
+  return (await redis.eval(CLAIM, 1, key, worker, forMs)) === 'OK';
 }
 
 /** A lease only avoids duplicate work. If two workers do the same thing, the log and the hosts accept it only once. */

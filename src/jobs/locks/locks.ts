@@ -4,7 +4,6 @@ import { BusyError } from '../../core/errors.ts';
 import type { Fence } from '../run/events.ts';
 import { IDEMPOTENCY_SECONDS } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
 
 /** Who holds a lock. */
 export interface Holder {
@@ -174,7 +173,7 @@ export function openLocks(redis: Redis, prefix: string): Locks {
     async acquire(run, names, { owner, reason }) {
       const queues = names.map((name) => keys.lockQueue(name));
       const all = [keys.locks, keys.fences, ...queues];
-      const answer = (await withRedisErrors(redis.eval(ACQUIRE, all.length, ...all, run, owner, reason, ...names))) as [
+      const answer = (await redis.eval(ACQUIRE, all.length, ...all, run, owner, reason, ...names)) as [
         number,
         ...unknown[],
       ];
@@ -190,27 +189,32 @@ export function openLocks(redis: Redis, prefix: string): Locks {
       const all = [keys.locks, ...names.map((name) => keys.lockQueue(name))];
       const findFence = (lock: string) => fences.find((fence) => fence.lock === lock)?.number ?? 0;
       const held = names.flatMap((name) => [name, findFence(name)]);
-      return (await withRedisErrors(redis.eval(RELEASE, all.length, ...all, run, ...held))) as string[];
+      return (await redis.eval(RELEASE, all.length, ...all, run, ...held)) as string[];
     },
     async acquireForPerson(lock, { ownerId, owner, reason, interaction }) {
       const all = [keys.locks, keys.fences, keys.idempotency(interaction)];
-      const holder = await withRedisErrors(
-        redis.eval(ACQUIRE_FOR_PERSON, all.length, ...all, lock, ownerId, owner, reason, IDEMPOTENCY_SECONDS),
+      const holder = await redis.eval(
+        ACQUIRE_FOR_PERSON,
+        all.length,
+        ...all,
+        lock,
+        ownerId,
+        owner,
+        reason,
+        IDEMPOTENCY_SECONDS,
       );
       return typeof holder === 'string' ? parseHolder(lock, holder) : undefined;
     },
     async releaseHolder({ lock, fence }, interaction) {
       const idempotencyKeys = interaction === undefined ? [] : [keys.idempotency(interaction)];
       const all = [keys.locks, keys.lockQueue(lock), ...idempotencyKeys];
-      const first = await withRedisErrors(
-        redis.eval(RELEASE_HOLDER, all.length, ...all, lock, fence, IDEMPOTENCY_SECONDS),
-      );
+      const first = await redis.eval(RELEASE_HOLDER, all.length, ...all, lock, fence, IDEMPOTENCY_SECONDS);
       if (typeof first !== 'string') return undefined;
       return first === '' ? [] : [first];
     },
-    queue: (lock) => withRedisErrors(redis.zrange(keys.lockQueue(lock), 0, '-1')),
+    queue: (lock) => redis.zrange(keys.lockQueue(lock), 0, '-1'),
     async list() {
-      const all = await withRedisErrors(redis.hgetall(keys.locks));
+      const all = await redis.hgetall(keys.locks);
       return Object.entries(all).map(([lock, text]) => parseHolder(lock, text));
     },
   };

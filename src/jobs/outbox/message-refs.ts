@@ -1,7 +1,7 @@
 import type { Redis } from 'ioredis';
 import { parseJson } from '../../core/json.ts';
 import { convertVersion1, DeliveryState } from './delivery-state.ts';
-import { withRedisErrors, requireReplicas } from '../store/redis.ts';
+import { requireReplicas } from '../store/redis.ts';
 
 /**
  * Stores which Slack messages belong to a run, alert, digest or export, by its ID. Both methods throw ExternalError if
@@ -41,16 +41,16 @@ interface MessageRefsOptions {
 export function openMessageRefs({ redis, replicated, toKey, expiry }: MessageRefsOptions): MessageRefs {
   return {
     async load(id) {
-      const hash = await withRedisErrors(redis.hgetall(toKey(id)));
+      const hash = await redis.hgetall(toKey(id));
       return DeliveryState.parse(hash.state === undefined ? convertVersion1(hash) : parseJson(hash.state));
     },
     async save(id, state) {
       const key = toKey(id);
-      if ((await withRedisErrors(redis.eval(SAVE, 1, key, state.revision, JSON.stringify(state)))) === 0) return false;
+      if ((await redis.eval(SAVE, 1, key, state.revision, JSON.stringify(state))) === 0) return false;
       if (expiry !== undefined) {
-        const ttl = expiry.with === undefined ? NO_KEY : await withRedisErrors(redis.ttl(expiry.with(id)));
+        const ttl = expiry.with === undefined ? NO_KEY : await redis.ttl(expiry.with(id));
         const seconds = ttl === NO_KEY ? expiry.seconds : ttl;
-        await withRedisErrors(seconds >= 0 ? redis.expire(key, seconds) : redis.persist(key));
+        await (seconds >= 0 ? redis.expire(key, seconds) : redis.persist(key));
       }
       // If a failover of Redis lost this write, the message would be posted twice.
       if (replicated) await requireReplicas(redis);

@@ -1,7 +1,6 @@
 import type { RedisEndpoint } from '../../config/index.ts';
 import { createKeys } from '../store/keys.ts';
 import { consume, type Queues } from '../store/queues.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
 import { createReportRetries } from './retries.ts';
@@ -48,18 +47,18 @@ export function consumeReports(reporting: Reporting, handle: (id: string) => Pro
   const retries = createReportRetries(sweepMs);
 
   async function report({ id }: { id: string }): Promise<void> {
-    const seq = await withRedisErrors(store.redis.hget(kind.outbox, id));
+    const seq = await store.redis.hget(kind.outbox, id);
     if (seq === null || !retries.isDue(id, seq)) return;
     await handle(id).catch((error: unknown) => {
       if (retries.failed(id, seq, error)) reporting.gaveUp?.(id, error);
       throw error;
     });
     retries.succeeded(id);
-    await withRedisErrors(store.redis.eval(REPORTED, 1, kind.outbox, id, seq));
+    await store.redis.eval(REPORTED, 1, kind.outbox, id, seq);
   }
 
   async function sweep(): Promise<void> {
-    const outbox = Object.entries(await withRedisErrors(store.redis.hgetall(kind.outbox)));
+    const outbox = Object.entries(await store.redis.hgetall(kind.outbox));
     for (const [id, seq] of outbox) if (retries.isDue(id, seq)) await kind.enqueue(id);
   }
 

@@ -4,7 +4,6 @@ import { findExpiry } from '../run/expiry.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { compressLog, readEntries } from '../store/log-entries.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import { firstBrokenEvent, parseWritten } from '../store/verify-chain.ts';
 
 /** KEYS: log, output, message refs, outbox, runs, runs of its verb and module, first run. ARGV: run id. */
@@ -19,7 +18,7 @@ async function deleteRun({ redis, prefix }: LogStore, runId: string, { verb, mod
   const keys = createKeys(prefix);
   const own = [keys.log(runId), keys.output(runId), keys.messageRefs(runId)];
   const shared = [keys.outbox, keys.runs, keys.runsByCommand(verb, module), keys.firstRun];
-  await withRedisErrors(redis.eval(DELETE, 7, ...own, ...shared, runId));
+  await redis.eval(DELETE, 7, ...own, ...shared, runId);
 }
 
 /** Deletes or compresses a run; only its own log decides which. Returns when (epoch ms) it is due again, if ever. */
@@ -44,9 +43,9 @@ export async function pruneRuns(store: LogStore, signal?: AbortSignal): Promise<
   const { redis, prefix, clock } = store;
   const { retention } = createKeys(prefix);
   await clock.sync();
-  for (const runId of await withRedisErrors(redis.zrangebyscore(retention, '-inf', clock.nowMs()))) {
+  for (const runId of await redis.zrangebyscore(retention, '-inf', clock.nowMs())) {
     if (signal?.aborted) return;
     const dueMs = await pruneRun(store, runId);
-    await withRedisErrors(dueMs === undefined ? redis.zrem(retention, runId) : redis.zadd(retention, dueMs, runId));
+    await (dueMs === undefined ? redis.zrem(retention, runId) : redis.zadd(retention, dueMs, runId));
   }
 }

@@ -60,22 +60,13 @@ function start(runId: string, event: RunEvent): RunState {
       fix: 'The log was cut or changed. Check it with `keybuzz audit verify`.',
     });
   }
+  const { type: _, ...request } = body;
   return {
     runId,
     seq: event.seq,
     head: event.hash,
-    format: body.format,
     status: body.plan.steps.some(isChange) ? 'previewing' : 'running',
-    command: body.command,
-    plan: body.plan,
-    planHash: body.planHash,
-    gate: body.gate,
-    person: body.person,
-    origin: body.origin,
-    interaction: body.interaction,
-    previewOnly: body.previewOnly,
-    ...(body.breakGlass === undefined ? {} : { breakGlass: body.breakGlass }),
-    ...(body.proposal === undefined ? {} : { proposal: body.proposal }),
+    ...request,
     requestedAt: event.at,
     updatedAt: event.at,
     endedAt: undefined,

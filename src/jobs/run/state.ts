@@ -1,19 +1,7 @@
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Management } from '../../modules/contract/module.ts';
-import type { Risk, Plan } from '../../modules/contract/plan.ts';
-import type {
-  Body,
-  BreakGlass,
-  Change,
-  Ending,
-  Fence,
-  Gate,
-  Origin,
-  Outcome,
-  Person,
-  Proposal,
-  TurnDecision,
-} from './events.ts';
+import type { Risk } from '../../modules/contract/plan.ts';
+import type { Body, Change, Ending, Fence, Outcome, Person, TurnDecision } from './events.ts';
 
 /** Where a run stands; everything anyone sees is drawn from `RunState`. */
 type RunStatus = 'previewing' | 'waiting-approval' | 'waiting-locks' | 'running' | 'paused' | 'ended';
@@ -83,26 +71,13 @@ export interface StepState {
   fix: string;
 }
 
-export interface RunState {
+/** All that is known about a run. It begins with the fields of the event `run.requested`. */
+export interface RunState extends Omit<Body<'run.requested'>, 'type'> {
   runId: string;
   /** Sequence number and hash of the last event: the head people compare. */
   seq: number;
   head: string;
-  /** `RUN_FORMAT` of the version that planned the run. It is undefined for version 1.0.0. */
-  format?: number | undefined;
   status: RunStatus;
-  command: string;
-  plan: Plan;
-  planHash: string;
-  gate: Gate;
-  person: Person;
-  origin: Origin;
-  interaction: string;
-  previewOnly: boolean;
-  /** Why the run needs no approval and ignores change freezes; left out: an ordinary run. */
-  breakGlass?: BreakGlass | undefined;
-  /** Only for an assistant's run that does more than read. */
-  proposal?: Proposal | undefined;
   /** Who reviewed a break-glass run afterwards. */
   review?: { person: Person; at: string; note: string } | undefined;
   requestedAt: string;

@@ -1,10 +1,9 @@
 import { createKeys } from './keys.ts';
-import { withRedisErrors } from './redis.ts';
 import type { LogStore } from './run-log.ts';
 
 /** Names of the adopted modules. */
 export function readAdopted({ redis, prefix }: LogStore): Promise<string[]> {
-  return withRedisErrors(redis.smembers(createKeys(prefix).adopted));
+  return redis.smembers(createKeys(prefix).adopted);
 }
 
 /** Marks a module as adopted, or records when that was undone. */
@@ -14,6 +13,6 @@ export async function setAdopted(
   isAdopted: boolean,
 ): Promise<void> {
   const { adopted, released } = createKeys(prefix);
-  if (!isAdopted) await withRedisErrors(redis.hset(released, module, clock.nowMs()));
-  await withRedisErrors(isAdopted ? redis.sadd(adopted, module) : redis.srem(adopted, module));
+  if (!isAdopted) await redis.hset(released, module, clock.nowMs());
+  await (isAdopted ? redis.sadd(adopted, module) : redis.srem(adopted, module));
 }

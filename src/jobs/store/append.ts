@@ -7,7 +7,7 @@ import { remindAtMs } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
 import { createKeys } from './keys.ts';
 import type { SharedClock } from './redis-clock.ts';
-import { withRedisErrors, requireReplicas } from './redis.ts';
+import { requireReplicas } from './redis.ts';
 
 /** Where the logs are stored, and what else an append does. */
 export interface LogStore {
@@ -93,28 +93,26 @@ export async function tryAppend(
 ): Promise<boolean> {
   const keys = createKeys(store.prefix);
   const changes = isListedAsChange(after) ? [keys.changes] : [];
-  const taken = await withRedisErrors(
-    store.redis.eval(
-      APPEND,
-      8 + changes.length,
-      keys.log(runId),
-      keys.runs,
-      keys.open,
-      keys.outbox,
-      keys.runsByCommand(after.plan.verb, after.plan.module),
-      keys.unreviewed,
-      keys.ends,
-      keys.retention,
-      ...changes,
-      events[0]?.previous ?? '',
-      runId,
-      Date.parse(after.requestedAt),
-      dueMs(after) ?? '',
-      toReview(after),
-      formatEnd(after),
-      store.clock.nowMs() + DAY_MS,
-      ...events.flatMap((event) => [event.seq, JSON.stringify(event), event.hash]),
-    ),
+  const taken = await store.redis.eval(
+    APPEND,
+    8 + changes.length,
+    keys.log(runId),
+    keys.runs,
+    keys.open,
+    keys.outbox,
+    keys.runsByCommand(after.plan.verb, after.plan.module),
+    keys.unreviewed,
+    keys.ends,
+    keys.retention,
+    ...changes,
+    events[0]?.previous ?? '',
+    runId,
+    Date.parse(after.requestedAt),
+    dueMs(after) ?? '',
+    toReview(after),
+    formatEnd(after),
+    store.clock.nowMs() + DAY_MS,
+    ...events.flatMap((event) => [event.seq, JSON.stringify(event), event.hash]),
   );
   if (taken === 0) return false;
   if (store.replicated) await requireReplicas(store.redis);

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { sha256 } from '../../core/hash.ts';
 import { createKeys } from './keys.ts';
-import { openBlockingRedis, openRedis, withRedisErrors } from './redis.ts';
+import { openBlockingRedis, openRedis } from './redis.ts';
 import type { Closer } from './types.ts';
 
 // Requests go through a plain list, and replies through Pub/Sub. Not through BullMQ: its scripts take the names of
@@ -55,13 +55,13 @@ export function openCommandClient({ endpoint, prefix }: ChannelOptions, name?: s
   });
   return {
     async send(request) {
-      await withRedisErrors(subscriber.subscribe(replies));
+      await subscriber.subscribe(replies);
       const wanted = keys.commandWanted(sha256(request));
-      return (await withRedisErrors(redis.eval(SEND, 2, commands, wanted, request, REQUEST_SECONDS))) === 1;
+      return (await redis.eval(SEND, 2, commands, wanted, request, REQUEST_SECONDS)) === 1;
     },
     async withdraw(request) {
-      await withRedisErrors(redis.del(keys.commandWanted(sha256(request))));
-      return (await withRedisErrors(redis.lrem(commands, 0, request))) > 0;
+      await redis.del(keys.commandWanted(sha256(request)));
+      return (await redis.lrem(commands, 0, request)) > 0;
     },
     listen(request, listener) {
       const entry = { hash: sha256(request), listener };

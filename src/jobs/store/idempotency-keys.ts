@@ -1,7 +1,6 @@
 import { CommandError, RefusedError } from '../../core/errors.ts';
 import type { LogStore } from './append.ts';
 import { createKeys } from './keys.ts';
-import { withRedisErrors } from './redis.ts';
 
 /** Longer than an outage of all bots could delay an interaction. */
 export const IDEMPOTENCY_SECONDS = 30 * 24 * 3600;
@@ -25,12 +24,12 @@ interface IdempotencyKeys {
 export function openIdempotencyKeys({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): IdempotencyKeys {
   const key = (interaction: string) => createKeys(prefix).idempotency(interaction);
   const remember = async (interaction: string) => {
-    await withRedisErrors(redis.set(key(interaction), '1', 'EX', IDEMPOTENCY_SECONDS));
+    await redis.set(key(interaction), '1', 'EX', IDEMPOTENCY_SECONDS);
   };
   return {
     key,
     remember,
-    isKnown: async (interaction) => (await withRedisErrors(redis.exists(key(interaction)))) === 1,
+    isKnown: async (interaction) => (await redis.exists(key(interaction))) === 1,
     async rememberRefusal(interaction, work) {
       try {
         return await work();

@@ -1,10 +1,9 @@
 import { createKeys } from './keys.ts';
-import { withRedisErrors } from './redis.ts';
 import type { LogStore } from './run-log.ts';
 
 /** Returns the names that a module's checks have last found, such as `shop/api`. Returns none before the first check. */
 export async function readKnownNames({ redis, prefix }: LogStore, module: string): Promise<string[]> {
-  return (await withRedisErrors(redis.get(createKeys(prefix).knownNames(module))))?.match(/\S+/g) ?? [];
+  return (await redis.get(createKeys(prefix).knownNames(module)))?.match(/\S+/g) ?? [];
 }
 
 /** Replaces the names that a module's checks have found. */
@@ -13,5 +12,5 @@ export async function saveKnownNames(
   module: string,
   names: readonly string[],
 ): Promise<void> {
-  await withRedisErrors(redis.set(createKeys(prefix).knownNames(module), [...new Set(names)].join(' ')));
+  await redis.set(createKeys(prefix).knownNames(module), [...new Set(names)].join(' '));
 }

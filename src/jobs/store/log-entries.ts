@@ -2,7 +2,6 @@ import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib';
 import type { LogStore } from './append.ts';
 import { createKeys } from './keys.ts';
-import { withRedisErrors } from './redis.ts';
 
 /** An event of a run's log as stored, not parsed. */
 export interface LogEntry {
@@ -35,7 +34,7 @@ async function decompress(earlier: Buffer): Promise<LogEntry[]> {
 
 /** The entries of a log from this number on, whether it is compressed or not. */
 export async function readEntries({ redis, prefix }: LogStore, runId: string, from = 0): Promise<LogEntry[]> {
-  const stored = await withRedisErrors(redis.xrangeBuffer(createKeys(prefix).log(runId), `${from}-0`, '+'));
+  const stored = await redis.xrangeBuffer(createKeys(prefix).log(runId), `${from}-0`, '+');
   const entries = stored.map(([id, fields]) => ({
     seq: Number.parseInt(id.toString(), 10),
     json: fields[1]?.toString() ?? '',
@@ -54,5 +53,5 @@ export async function compressLog(
 ): Promise<void> {
   const lines = entries.slice(0, -1).map(({ json }) => json);
   const earlier = await promisify(brotliCompress)(lines.join('\n'), QUALITY);
-  await withRedisErrors(redis.eval(COMPRESS, 1, createKeys(prefix).log(runId), `${entries.length}-0`, earlier));
+  await redis.eval(COMPRESS, 1, createKeys(prefix).log(runId), `${entries.length}-0`, earlier);
 }

@@ -8,7 +8,6 @@ import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
 import { readAdopted } from './adopted.ts';
 import { createKeys } from './keys.ts';
-import { withRedisErrors } from './redis.ts';
 import { openLog, type LogStore } from './run-log.ts';
 
 /** The modules that a run has changed, or found up to date. */
@@ -53,9 +52,9 @@ async function readEffect(store: LogStore, runId: string): Promise<Effect | unde
 async function findLast(store: LogStore, verb: 'deploy' | 'remove', module: string): Promise<number> {
   const { redis } = store;
   const keys = createKeys(store.prefix);
-  const releasedMs = await withRedisErrors(redis.hget(keys.released, module));
+  const releasedMs = await redis.hget(keys.released, module);
   const findAmong = async (runs: string): Promise<number> => {
-    for (const runId of await withRedisErrors(redis.zrevrangebyscore(runs, '+inf', releasedMs ?? '-inf'))) {
+    for (const runId of await redis.zrevrangebyscore(runs, '+inf', releasedMs ?? '-inf')) {
       const effect = await readEffect(store, runId);
       if (effect?.modules.includes(module) === true) return effect.atMs;
     }
@@ -75,14 +74,13 @@ export async function markDeployed(
   { redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>,
   ...modules: string[]
 ): Promise<void> {
-  await withRedisErrors(redis.sadd(createKeys(prefix).deployed, ...modules));
+  await redis.sadd(createKeys(prefix).deployed, ...modules);
 }
 
 /** Whether KeyBuzz has adopted the module, deployed it, or neither. */
 export async function readManagement(store: LogStore, module: string): Promise<Management> {
   if ((await readAdopted(store)).includes(module)) return 'adopted';
-  if ((await withRedisErrors(store.redis.sismember(createKeys(store.prefix).deployed, module))) === 1)
-    return 'deployed';
+  if ((await store.redis.sismember(createKeys(store.prefix).deployed, module)) === 1) return 'deployed';
   if ((await findLast(store, 'deploy', module)) === 0) return 'unmanaged';
   await markDeployed(store, module);
   return 'deployed';

@@ -2,7 +2,6 @@ import { isExcerpt } from '../../modules/contract/facts.ts';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
 import type { HostState, RunState, StepState } from '../run/state.ts';
 import { createKeys } from './keys.ts';
-import { withRedisErrors } from './redis.ts';
 import type { LogStore } from './run-log.ts';
 
 // The log of a service or app may hold a secret that we didn't recognise. So it is only in the output, which expires, and
@@ -30,14 +29,14 @@ export async function saveOutput(
   const [key, seconds] = step.redactsAll
     ? [keys.serviceLogs(runId), DAY_SECONDS]
     : [keys.output(runId), OUTPUT_SECONDS];
-  await withRedisErrors(Promise.all([redis.hset(key, `${step.id}.${host}`, output), redis.expire(key, seconds)]));
+  await Promise.all([redis.hset(key, `${step.id}.${host}`, output), redis.expire(key, seconds)]);
 }
 
 /** Empty when there is none, or it has expired. */
 export async function readOutput({ redis, prefix }: LogStore, { runId, step, host }: Source): Promise<string> {
   const keys = createKeys(prefix);
   const reads = [keys.output(runId), keys.serviceLogs(runId)].map((key) => redis.hget(key, `${step}.${host}`));
-  return (await withRedisErrors(Promise.all(reads))).find((output) => output !== null) ?? '';
+  return (await Promise.all(reads)).find((output) => output !== null) ?? '';
 }
 
 /** The last lines of an output, shortened. */

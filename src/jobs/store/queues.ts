@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Queue, WorkerOptions } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { sha256 } from '../../core/hash.ts';
-import { withRedisErrors, openBlockingRedis, openRedis, requireReplicas } from './redis.ts';
+import { withRedisErrors, openBlockingRedis, requireReplicas, openPlainRedis } from './redis.ts';
 import type { Closer, Interaction } from './types.ts';
 
 /**
@@ -61,7 +61,7 @@ async function dropWaiting(queues: readonly Promise<Queue>[], ageMs: number): Pr
 
 /** Connects to the queues. A job has one attempt by default, because the sweeps add the job again if it is still needed. */
 export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
-  const connection = openRedis(endpoint);
+  const connection = openPlainRedis(endpoint);
   const opened = new Map<QueueName, Promise<Queue>>();
   async function open(name: QueueName): Promise<Queue> {
     const { Queue } = await import('./bullmq.ts');

@@ -1,5 +1,4 @@
 import { createKeys } from './keys.ts';
-import { withRedisErrors } from './redis.ts';
 import type { LogStore } from './run-log.ts';
 
 /**
@@ -36,9 +35,7 @@ export function sharedRateLimits(store: LogStore, processName: string): SharedRa
   return {
     async throttle(name, { max, perMs }) {
       calls += 1;
-      return (await withRedisErrors(
-        redis.eval(THROTTLE, 1, keys.rateLimit(name), max, perMs, `${processName} ${calls}`),
-      )) as number;
+      return (await redis.eval(THROTTLE, 1, keys.rateLimit(name), max, perMs, `${processName} ${calls}`)) as number;
     },
   };
 }

@@ -1,5 +1,4 @@
 import type { Redis } from 'ioredis';
-import { withRedisErrors } from './redis.ts';
 
 /**
  * The clock of KeyBuzz's Redis, which all processes share, whatever their machines' clocks say. Between syncs it
@@ -25,7 +24,7 @@ export function openSharedClock(redis: Redis): SharedClock {
     nowMs: () => (synced === undefined ? Date.now() : Math.round(synced.redisMs + performance.now() - synced.atMs)),
     async sync(maxAgeMs = SYNC_EVERY_MS) {
       if (synced !== undefined && performance.now() - synced.atMs < maxAgeMs) return;
-      const [seconds, microseconds] = await withRedisErrors(redis.time());
+      const [seconds, microseconds] = await redis.time();
       synced = { redisMs: Number(seconds) * 1000 + Number(microseconds) / 1000, atMs: performance.now() };
     },
   };

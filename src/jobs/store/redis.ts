@@ -52,12 +52,29 @@ function connect(endpoint: RedisEndpoint, retry: RetryOptions, name?: string): R
   return redis;
 }
 
-/** A connection for short commands: each fails after a while instead of waiting for Redis to come back. */
-export function openRedis(endpoint: RedisEndpoint, name?: string): Redis {
+/** Opens a connection on which a command fails after a while, instead of waiting for Redis to come back. BullMQ needs it as it is. */
+export function openPlainRedis(endpoint: RedisEndpoint, name?: string): Redis {
   return connect(endpoint, { maxRetriesPerRequest: 3, commandTimeout: COMMAND_TIMEOUT_MS }, name);
 }
 
-/** A connection for BullMQ's blocking workers, which insist on unlimited retries. */
+/**
+ * Opens a connection for our own commands. Each command goes through `withRedisErrors`, so no caller can mistake a failure of
+ * Redis for a failure of a host. Transactions and duplicates of the connection don't go through it.
+ */
+export function openRedis(endpoint: RedisEndpoint, name?: string): Redis {
+  return new Proxy(openPlainRedis(endpoint, name), {
+    get(redis, key) {
+      const member: unknown = Reflect.get(redis, key);
+      if (typeof member !== 'function') return member;
+      return (...args: unknown[]) => {
+        const result: unknown = Reflect.apply(member, redis, args);
+        return result instanceof Promise ? withRedisErrors(result) : result;
+      };
+    },
+  });
+}
+
+/** Opens a connection for BullMQ's blocking workers, which insist on unlimited retries. */
 export function openBlockingRedis(endpoint: RedisEndpoint): Redis {
   return connect(endpoint, { maxRetriesPerRequest: null });
 }
@@ -65,7 +82,7 @@ export function openBlockingRedis(endpoint: RedisEndpoint): Redis {
 const UNAVAILABLE = 'KEYBUZZ_REDIS_UNAVAILABLE';
 const NOT_REPLICATED = 'KEYBUZZ_REDIS_NOT_REPLICATED';
 
-/** The result of a Redis command. Throws ExternalError when it fails: RedisReplyError if Redis gave a reason. */
+/** Awaits a Redis command. If it fails, this throws RedisReplyError when Redis gave a reason, and ExternalError otherwise. */
 export async function withRedisErrors<T>(command: Promise<T>): Promise<T> {
   try {
     return await command;
@@ -104,8 +121,8 @@ export function countReplicas(info: string): number {
 export async function requireReplicas(redis: Redis): Promise<void> {
   let cause: RedisReplyError | undefined;
   try {
-    const needed = Math.max(1, countReplicas(await withRedisErrors(redis.info('replication'))));
-    if ((await withRedisErrors(redis.wait(needed, REPLICA_WAIT_MS))) >= needed) return;
+    const needed = Math.max(1, countReplicas(await redis.info('replication')));
+    if ((await redis.wait(needed, REPLICA_WAIT_MS)) >= needed) return;
   } catch (error) {
     if (!(error instanceof RedisReplyError)) throw error;
     // Its "Nothing was saved" would be wrong after the write.
@@ -132,7 +149,7 @@ const NEEDED_SETTINGS = [
 export async function checkDurability(redis: Redis): Promise<void> {
   const faults: string[] = [];
   for (const { name, value } of NEEDED_SETTINGS) {
-    const [, actual] = await withRedisErrors(redis.config('GET', name));
+    const [, actual] = await redis.config('GET', name);
     if (actual !== value) faults.push(`${name} is ${actual ?? 'unknown'}, must be ${value}`);
   }
   if (faults.length === 0) return;

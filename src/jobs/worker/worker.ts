@@ -8,7 +8,6 @@ import { startPruning } from '../retention/pruning.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { openConsumer } from '../store/queues.ts';
-import { withRedisErrors } from '../store/redis.ts';
 import { hasEnded, readLastSeq } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
 import { advance } from './advance.ts';
@@ -36,9 +35,9 @@ const SWEEP_SHARE = 0.8;
 async function sweepRuns({ store, queues }: WorkerContext): Promise<void> {
   const keys = createKeys(store.prefix);
   await store.clock.sync();
-  const due = await withRedisErrors(store.redis.zrangebyscore(keys.open, '-inf', store.clock.nowMs()));
+  const due = await store.redis.zrangebyscore(keys.open, '-inf', store.clock.nowMs());
   if (due.length === 0) return;
-  const leases = await withRedisErrors(store.redis.mget(due.map((runId) => keys.lease(runId))));
+  const leases = await store.redis.mget(due.map((runId) => keys.lease(runId)));
   await Promise.all(due.filter((_, index) => leases[index] === null).map((runId) => queues.enqueue(runId)));
 }
 

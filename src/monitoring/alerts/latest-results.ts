@@ -35,13 +35,13 @@ export interface Monitored {
 
 /** Replaces the latest results of one module. */
 export async function saveLatestResults({ redis, prefix }: LogStore, latest: LatestResults): Promise<void> {
-  await withRedisErrors(redis.hset(createKeys(prefix).latestResults, latest.module, JSON.stringify(latest)));
+  await redis.hset(createKeys(prefix).latestResults, latest.module, JSON.stringify(latest));
 }
 
 /** The latest results of every module that has ever been checked. */
 export async function readLatestResults({ redis, prefix }: LogStore): Promise<LatestResults[]> {
   const keys = createKeys(prefix);
-  const kept = await withRedisErrors(redis.hgetall(keys.latestResults));
+  const kept = await redis.hgetall(keys.latestResults);
   return Object.values(kept).flatMap((text) => {
     const parsed = LatestResults.safeParse(parseJson(text));
     return parsed.success ? [parsed.data] : [];
@@ -50,7 +50,7 @@ export async function readLatestResults({ redis, prefix }: LogStore): Promise<La
 
 /** The modules to monitor, according to the worker that started last. */
 export async function readMonitored({ redis, prefix }: LogStore): Promise<Monitored[]> {
-  const all = await withRedisErrors(redis.hgetall(createKeys(prefix).monitored));
+  const all = await redis.hgetall(createKeys(prefix).monitored);
   return Object.entries(all).map(([module, everyMs]) => ({ module, everyMs: Number(everyMs) }));
 }
 

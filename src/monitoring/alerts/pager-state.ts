@@ -1,5 +1,4 @@
 import { createKeys } from '../../jobs/store/keys.ts';
-import { withRedisErrors } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 
 const VARIABLES = ['KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL'];
@@ -19,16 +18,16 @@ export function openPagerState({ redis, prefix }: Pick<LogStore, 'redis' | 'pref
   const { alertPager: key } = createKeys(prefix);
   return {
     async register(variables) {
-      const unset = (await withRedisErrors(redis.hkeys(key))).filter((known) => !variables.includes(known));
-      for (const variable of unset) await withRedisErrors(redis.hdel(key, variable));
-      for (const variable of variables) await withRedisErrors(redis.hsetnx(key, variable, ''));
+      const unset = (await redis.hkeys(key)).filter((known) => !variables.includes(known));
+      for (const variable of unset) await redis.hdel(key, variable);
+      for (const variable of variables) await redis.hsetnx(key, variable, '');
       return unset;
     },
     async record(variable, failure) {
-      await withRedisErrors(redis.hset(key, variable, failure));
+      await redis.hset(key, variable, failure);
     },
     async warning() {
-      const failures = await withRedisErrors(redis.hmget(key, ...VARIABLES));
+      const failures = await redis.hmget(key, ...VARIABLES);
       if (failures.every((failure) => failure === null)) {
         return `Paging is off. Start the bot with ${VARIABLES.join(' and ')}.`;
       }

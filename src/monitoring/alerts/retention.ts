@@ -5,7 +5,6 @@ import type { AlertStore } from './store.ts';
 import { KEPT_DAYS } from '../../jobs/run/expiry.ts';
 import type { LogStore } from '../../jobs/store/append.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
-import { withRedisErrors } from '../../jobs/store/redis.ts';
 
 /**
  * Deletes an unchanged subject, but not while its newest alert is stored: its numbers start again at 1.
@@ -32,7 +31,7 @@ function isEmpty({ alert, silence, watches }: SubjectState): boolean {
 export async function pruneAlerts({ redis, prefix, clock }: LogStore, alerts: AlertStore): Promise<void> {
   const keys = createKeys(prefix);
   // Read before the states, which are then at least as new.
-  const versions = await withRedisErrors(redis.hgetall(keys.alertVersions));
+  const versions = await redis.hgetall(keys.alertVersions);
   for (const state of await alerts.subjects()) {
     const { subject, opened } = state;
     const stale = listStale(state, clock.nowMs());
@@ -40,11 +39,11 @@ export async function pruneAlerts({ redis, prefix, clock }: LogStore, alerts: Al
       await endChecks(alerts, state, (key) => stale.includes(key));
     } else if (isFromAlertmanager(subject) && isEmpty(state)) {
       const touched = [keys.alertSubjects, keys.alertVersions, keys.alert(`${subject}-${opened}`)];
-      await withRedisErrors(redis.eval(DELETE, 3, ...touched, subject, versions[subject] ?? ''));
+      await redis.eval(DELETE, 3, ...touched, subject, versions[subject] ?? '');
     }
   }
-  for (const id of await withRedisErrors(redis.hkeys(keys.alertOutbox))) {
-    const isExpired = (await withRedisErrors(redis.exists(keys.alert(id)))) === 0;
-    if (isExpired) await withRedisErrors(redis.hdel(keys.alertOutbox, id));
+  for (const id of await redis.hkeys(keys.alertOutbox)) {
+    const isExpired = (await redis.exists(keys.alert(id))) === 0;
+    if (isExpired) await redis.hdel(keys.alertOutbox, id);
   }
 }

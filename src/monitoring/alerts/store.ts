@@ -4,7 +4,7 @@ import { KEPT_DAYS } from '../../jobs/run/expiry.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../../jobs/store/idempotency-keys.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
 import { openMessageRefs, type MessageRefs } from '../../jobs/outbox/message-refs.ts';
-import { withRedisErrors, requireReplicas } from '../../jobs/store/redis.ts';
+import { requireReplicas } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 import { reduceAlerts, type AlertInput, type Reduced } from './reduce.ts';
 import { Alert, AlertEvent, newSubject, SubjectState } from './state.ts';
@@ -100,28 +100,26 @@ async function write(
 ): Promise<boolean> {
   const keys = createKeys(prefix);
   const id = changed?.id ?? '';
-  const taken = await withRedisErrors(
-    redis.eval(
-      WRITE,
-      7,
-      keys.alertSubjects,
-      keys.alertVersions,
-      keys.alertLog,
-      keys.alertOutbox,
-      keys.alert(id),
-      // Redis checks the rights to all keys of a script, and the bot has none to idempotency keys.
-      interaction === undefined ? keys.alertSubjects : keys.idempotency(interaction),
-      keys.alertMessageRefs(id),
-      before.subject,
-      version,
-      JSON.stringify(state),
-      id,
-      JSON.stringify(changed ?? null),
-      changed?.resolvedAt === undefined ? 0 : KEPT_SECONDS,
-      LOG_LENGTH,
-      interaction === undefined ? 0 : IDEMPOTENCY_SECONDS,
-      ...events.map((event) => JSON.stringify(event)),
-    ),
+  const taken = await redis.eval(
+    WRITE,
+    7,
+    keys.alertSubjects,
+    keys.alertVersions,
+    keys.alertLog,
+    keys.alertOutbox,
+    keys.alert(id),
+    // Redis checks the rights to all keys of a script, and the bot has none to idempotency keys.
+    interaction === undefined ? keys.alertSubjects : keys.idempotency(interaction),
+    keys.alertMessageRefs(id),
+    before.subject,
+    version,
+    JSON.stringify(state),
+    id,
+    JSON.stringify(changed ?? null),
+    changed?.resolvedAt === undefined ? 0 : KEPT_SECONDS,
+    LOG_LENGTH,
+    interaction === undefined ? 0 : IDEMPOTENCY_SECONDS,
+    ...events.map((event) => JSON.stringify(event)),
   );
   if (taken === 1 && replicated) await requireReplicas(redis);
   return taken === 1;
@@ -137,9 +135,9 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
   async function change(name: string, input: AlertInput, interaction?: string): Promise<Reduced> {
     for (;;) {
       // Read the version first: the state is then at least as new, and a write with an outdated version is refused.
-      const version = (await withRedisErrors(redis.hget(keys.alertVersions, name))) ?? '0';
+      const version = (await redis.hget(keys.alertVersions, name)) ?? '0';
       const isRepeated = interaction !== undefined && (await idempotency.isKnown(interaction));
-      const before = parseSubject(name, await withRedisErrors(redis.hget(keys.alertSubjects, name)));
+      const before = parseSubject(name, await redis.hget(keys.alertSubjects, name));
       if (isRepeated) return { state: before, events: [], changed: undefined };
       const reduced = reduceAlerts(before, input);
       const isSame = reduced.state === before;
@@ -153,14 +151,14 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
 
   return {
     async subjects() {
-      const all = await withRedisErrors(redis.hgetall(keys.alertSubjects));
+      const all = await redis.hgetall(keys.alertSubjects);
       return Object.entries(all).map(([name, text]) => parseSubject(name, text));
     },
-    subject: async (name) => parseSubject(name, await withRedisErrors(redis.hget(keys.alertSubjects, name))),
-    alert: async (id) => parseAlert(id, await withRedisErrors(redis.get(keys.alert(id)))),
+    subject: async (name) => parseSubject(name, await redis.hget(keys.alertSubjects, name)),
+    alert: async (id) => parseAlert(id, await redis.get(keys.alert(id))),
     apply: (name, input, interaction) => inTurn(name, () => change(name, input, interaction)),
     async events(limit) {
-      const entries = await withRedisErrors(redis.xrevrange(keys.alertLog, '+', '-', 'COUNT', limit));
+      const entries = await redis.xrevrange(keys.alertLog, '+', '-', 'COUNT', limit);
       return entries.reverse().flatMap(([, fields]) => {
         const parsed = AlertEvent.safeParse(parseJson(fields[1]));
         return parsed.success ? [parsed.data] : [];

@@ -2,7 +2,6 @@ import { explainError } from '../../core/errors.ts';
 import { listNames } from '../../core/text.ts';
 import { freezeSentence, readFreeze, type FreezeSwitch } from '../../jobs/approvals/change-freeze.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
-import { withRedisErrors } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 import type { KnownHostsFile } from '../../ssh/index.ts';
 import { REPORTED_RULE } from '../alerts/alarm-rules.ts';
@@ -62,9 +61,9 @@ export const databaseSource: AlertSource<WorkerInput> = {
   async *observe({ store }, { state }) {
     const { dataLoss } = createKeys(store.prefix);
     // Version 1.0.0 recorded a loss only in the alert.
-    if (state.alert === undefined && (await withRedisErrors(store.redis.exists(dataLoss))) === 0) return;
+    if (state.alert === undefined && (await store.redis.exists(dataLoss)) === 0) return;
     const isFrozen = (await readFreeze(store)) !== undefined;
-    if (!isFrozen) await withRedisErrors(store.redis.del(dataLoss));
+    if (!isFrozen) await store.redis.del(dataLoss);
     yield reportProblem('data', isFrozen ? LOSS : '');
   },
 };

@@ -4,7 +4,6 @@ import { ActivityCursor, describeActivity, findRequested, type Activity } from '
 import { ActionRequest } from '../../hetzner/schemas.ts';
 import { requireProject, type WorkerContext } from '../../jobs/steps/worker-context.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
-import { withRedisErrors } from '../../jobs/store/redis.ts';
 import { CHECK_RULE, REPORTED_RULE } from '../alerts/alarm-rules.ts';
 import { failure, success } from '../alerts/source.ts';
 import { HETZNER_API_CHECK, HETZNER_SUBJECT } from '../alerts/state.ts';
@@ -32,7 +31,7 @@ async function findForeign(
   before: ActivityCursor | undefined,
   { cursor, actions }: Activity,
 ) {
-  const requests = await withRedisErrors(store.redis.zrange(createKeys(store.prefix).hetznerRequests, 0, '-1'));
+  const requests = await store.redis.zrange(createKeys(store.prefix).hetznerRequests, 0, '-1');
   const own = requests.map((text) => {
     const request = ActionRequest.safeParse(parseJson(text)).data;
     return request && findRequested(request, actions);
@@ -62,7 +61,7 @@ export const hetznerSource: MonitorSource<Input> = {
   async *observe({ context, alerts, module, signal }, { at }) {
     const { redis, prefix } = context.store;
     const { hetznerCursor, hetznerRequests } = createKeys(prefix);
-    const before = ActivityCursor.safeParse(parseJson((await withRedisErrors(redis.get(hetznerCursor))) ?? '')).data;
+    const before = ActivityCursor.safeParse(parseJson((await redis.get(hetznerCursor)) ?? '')).data;
     let activity: Activity;
     try {
       activity = await requireProject(context).readActivity(before, signal);
@@ -79,6 +78,6 @@ export const hetznerSource: MonitorSource<Input> = {
     yield { observations: [success(HETZNER_API_CHECK)], rule: CHECK_RULE, covers: 'listed' };
     // The cursor moves last, so that a crash loses no alert.
     const args = [JSON.stringify(activity.cursor), Date.parse(at) - REQUEST_MS, ...usedRequests];
-    await withRedisErrors(redis.eval(ADVANCE, 2, hetznerCursor, hetznerRequests, ...args));
+    await redis.eval(ADVANCE, 2, hetznerCursor, hetznerRequests, ...args);
   },
 };

@@ -7,7 +7,6 @@ import type { Observation } from '../alerts/alarm-rules.ts';
 import { failure, type Poll } from '../alerts/source.ts';
 import { readRemoval } from '../../jobs/store/managed-modules.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
-import { withRedisErrors } from '../../jobs/store/redis.ts';
 import type { Round } from './round.ts';
 
 // A service or app that ran before and is gone alerts until it is back, or until somebody acknowledges the alert.
@@ -58,7 +57,7 @@ async function wasRemoved({ context, module }: Round, { name, at, service }: See
 async function track(round: Round, { state, confirmed }: Poll, update: (before: Seen[]) => Seen[]): Promise<Seen[]> {
   const { redis, prefix } = round.context.store;
   const { seen } = createKeys(prefix);
-  const stored = await withRedisErrors(redis.hget(seen, state.subject));
+  const stored = await redis.hget(seen, state.subject);
   const all = update(z.array(Seen).safeParse(parseJson(stored ?? '[]')).data ?? []);
   const missed: Seen[] = [];
   for (const one of all.filter(({ isGone }) => isGone).slice(0, GONE_MAX)) {
@@ -66,9 +65,7 @@ async function track(round: Round, { state, confirmed }: Poll, update: (before: 
     if (confirmed.includes(key)) continue;
     if (state.watches[key]?.isAlarming === true || !(await wasRemoved(round, one))) missed.push(one);
   }
-  await withRedisErrors(
-    redis.hset(seen, state.subject, JSON.stringify([...all.filter(({ isGone }) => !isGone), ...missed])),
-  );
+  await redis.hset(seen, state.subject, JSON.stringify([...all.filter(({ isGone }) => !isGone), ...missed]));
   return missed;
 }
 

@@ -4,6 +4,7 @@ import { type Engine, openBase, openEngine, type Base, type EngineOptions } from
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
 import { type ForceUnlockStep, forceUnlock } from '../../../src/jobs/kinds/force-unlock.ts';
+import { withRedisErrors } from '../../../src/jobs/store/redis.ts';
 import { applyLocally } from '../../../src/jobs/worker/apply-step.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import type { LogStore } from '../../../src/jobs/store/append.ts';
@@ -89,7 +90,8 @@ describe('a run whose lock is taken away', () => {
         const value: unknown = Reflect.get(target, name, target);
         if (typeof value !== 'function') return value;
         return (...args: unknown[]) => {
-          if (name === 'eval' && args[2] === log && (failures += 1) === 1) return Promise.reject(new Error('away'));
+          if (name === 'eval' && args[2] === log && (failures += 1) === 1)
+            return withRedisErrors(Promise.reject(new Error('away')));
           return Reflect.apply(value as (...given: unknown[]) => unknown, target, args);
         };
       },

@@ -9,7 +9,7 @@ import { applyLocally } from '../../../src/jobs/worker/apply-step.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { tryAppend } from '../../../src/jobs/store/append.ts';
 import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
-import { withRedisErrors, openRedis } from '../../../src/jobs/store/redis.ts';
+import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { openLog, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import { advance } from '../../../src/jobs/worker/advance.ts';
 import { chaos } from '../../chaos/hosts/module.ts';
@@ -47,7 +47,7 @@ describe('a worker', () => {
     await server.stop();
   });
 
-  const unanswered = () => withRedisErrors(away.ping()).then(() => []);
+  const unanswered = () => away.ping().then(() => []);
 
   function createStore(): LogStore {
     const clock = openSharedClock(redis);
