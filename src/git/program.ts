@@ -16,7 +16,7 @@ export interface Limits {
 export const LIMITS: Limits = { seconds: 30, outputMegabytes: 32 };
 
 /** How a program has ended, and what it has printed until then. */
-export interface Ending {
+export interface ProgramExit {
   /** The exit code, or null if a signal has ended the program. */
   code: number | null;
   /** The limit at which the program was killed, if any. */
@@ -33,11 +33,11 @@ interface Options {
 }
 
 /** Runs a program, and kills it with its children at a limit. Rejects only if the program can't be started. */
-export async function runLimited(program: string, args: string[], options: Options): Promise<Ending> {
+export async function runLimited(program: string, args: string[], options: Options): Promise<ProgramExit> {
   const { input = '', limits = LIMITS, env } = options;
   // In a session of their own, git and ssh can't ask for a password, and can be killed together.
   const child = spawn(program, args, { detached: true, env });
-  let exceeded: Ending['exceeded'];
+  let exceeded: ProgramExit['exceeded'];
   let bytes = 0;
 
   function stop(limit: keyof Limits): void {

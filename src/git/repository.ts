@@ -13,7 +13,7 @@ import { GitError, LIMITS, runLimited, TOO_LARGE, tooLarge } from './program.ts'
 import { CONTROLLER_KIND, isChart, isKustomization, isWithin, isYaml, resolve, type Tree } from './reader/contract.ts';
 
 /** The branch at one commit. */
-export interface Snapshot extends Contents {
+export interface Revision extends Contents {
   commit: string;
   /** The messages of KeyBuzz's own commits, the newest first. */
   messages: readonly string[];
@@ -27,14 +27,14 @@ export interface Edit {
 
 /** The branch `apps.git` of platform.yaml, with the Git and SSH settings of the worker's user. Throws GitError. */
 export interface Repository {
-  fetch(): Promise<Snapshot>;
+  fetch(): Promise<Revision>;
   /** Like `fetch`, for checks: they share one fetch, and a slow server holds them up only briefly. */
-  peek(): Promise<Snapshot>;
+  peek(): Promise<Revision>;
   /**
    * Commits an edit of the newest commit and pushes it, never with force. If the branch has moved, `makeEdit` is called
    * again; it returns undefined when nothing is left to do. Resolves to the new head.
    */
-  commit(makeEdit: (head: Snapshot) => Edit | undefined): Promise<string>;
+  commit(makeEdit: (head: Revision) => Edit | undefined): Promise<string>;
   close(): Promise<void>;
 }
 
@@ -133,7 +133,7 @@ async function readFiles(directory: string, commit: string, source: Tree['source
   return tree;
 }
 
-async function readSnapshot(directory: string, commit: string, source: Tree['source']): Promise<Snapshot> {
+async function readSnapshot(directory: string, commit: string, source: Tree['source']): Promise<Revision> {
   const contents = await readManifests(await readFiles(directory, commit, source));
   const ids = await runGit(directory, ['rev-list', `--max-count=${DEPTH}`, `--grep=^${RUN_TRAILER}`, commit, '--']);
   // Huge commit messages are skipped. Whoever can push can add our trailer to such a message, and a revert would not
@@ -179,16 +179,16 @@ async function giveUpOn(url: string): Promise<never> {
 export function openRepository({ url, branch, path }: NonNullable<Platform['git']>): Repository {
   const queue = new PQueue({ concurrency: 1 });
   let directory = '';
-  let last: Snapshot | undefined;
+  let last: Revision | undefined;
   /** The last commit that exceeded a limit. */
   let refused: { commit: string; error: GitError } | undefined;
-  let peeked: Promise<Snapshot> | undefined;
+  let peeked: Promise<Revision> | undefined;
 
   async function discard(): Promise<void> {
     if (directory !== '') await rm(directory, { recursive: true, force: true });
   }
 
-  async function fetch({ isCheck } = { isCheck: false }): Promise<Snapshot> {
+  async function fetch({ isCheck } = { isCheck: false }): Promise<Revision> {
     let commit = '';
     try {
       if (!existsSync(directory)) {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { ApiSession } from './client.ts';
-import { ListedAction, NamedAnswer, type ActionRequest } from './schemas.ts';
+import { ListedAction, NamedResponse, type ActionRequest } from './schemas.ts';
 
 /** How far the activity of a project has been read. The next read reports only what is newer. */
 export const ActivityCursor = z.object({
@@ -34,7 +34,7 @@ async function readKind(api: ApiSession, kind: 'server' | 'firewall', before: Ac
   const list = `${kind}s` as const;
   const after = before?.newest[list];
   const actions = await fetchNewer(api, list, after);
-  const resources = await api.list(`/${list}`, list, NamedAnswer);
+  const resources = await api.list(`/${list}`, list, NamedResponse);
   return {
     newest: Math.max(after ?? 0, actions[0]?.id ?? 0),
     actions: actions.filter(({ id }) => after !== undefined && id > after),

@@ -7,7 +7,7 @@ import { HetznerError, isTransient } from './errors.ts';
 import { portsServedOnlyBy, reconcile, portsWithoutPeer, type Action } from './reconcile.ts';
 import { request } from './requests.ts';
 import { resolve, type Resolved } from './resolve-ids.ts';
-import { BalancerAnswer } from './schemas.ts';
+import { BalancerResponse } from './schemas.ts';
 
 export interface Preconditions {
   isApproved: (change: CloudChange) => Promise<boolean>;
@@ -18,7 +18,7 @@ export interface Preconditions {
 /** Hetzner forgets the health of a target that is removed, so the caller remembers it until the target is back. */
 export interface BalancerPreconditions extends Preconditions {
   /** Called before a target is taken out, with the listen ports on which it is healthy. */
-  noteHealthyPorts?: (ports: readonly number[]) => Promise<void>;
+  saveHealthyPorts?: (ports: readonly number[]) => Promise<void>;
   /** The noted ports of a target that is put back. The work is done when these ports are healthy again. */
   healthyBefore?: readonly number[];
 }
@@ -132,7 +132,7 @@ function deciderFor(work: BalancerWork, healthyBefore: readonly number[]): Decid
 export async function applyToBalancer(
   api: ApiSession,
   work: BalancerWork,
-  { isApproved, timeoutMs, noteHealthyPorts, healthyBefore = [] }: BalancerPreconditions,
+  { isApproved, timeoutMs, saveHealthyPorts, healthyBefore = [] }: BalancerPreconditions,
   retryMs: number,
 ): Promise<CloudChange[]> {
   const decide = deciderFor(work, healthyBefore);
@@ -167,7 +167,7 @@ export async function applyToBalancer(
       done.set(text, change);
       const { action } = decision;
       if (action.do === 'remove-target' && work.do !== 'reconcile')
-        await noteHealthyPorts?.(listHealthyPorts(action.target));
+        await saveHealthyPorts?.(listHealthyPorts(action.target));
       problem = await catchTransient(() => request(api, current, action), isRepeated);
     }
     if (decision.wait !== undefined || problem !== undefined || isRepeated) await api.pause(pauseMs);
@@ -176,7 +176,7 @@ export async function applyToBalancer(
 }
 
 async function readBalancers(api: ApiSession, { servers }: Project): Promise<CurrentBalancer[]> {
-  const answers = await api.list('/load_balancers', 'load_balancers', BalancerAnswer);
+  const answers = await api.list('/load_balancers', 'load_balancers', BalancerResponse);
   return answers.map((answer) => toBalancer(answer, servers));
 }
 

@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import type { Secret } from '../core/secret.ts';
 import { suggestFix, HetznerError, isLost } from './errors.ts';
 import { computeWaitMs, readRateLimit, type RateLimit } from './rate-limit.ts';
-import { ActionAnswer, ErrorAnswer, PageAnswer, type ActionRequest } from './schemas.ts';
+import { ActionResponse, ErrorResponse, PageResponse, type ActionRequest } from './schemas.ts';
 
 export interface HetznerSettings {
   token: Secret;
@@ -63,7 +63,7 @@ function toHetznerError({ message, code = '', config, response }: AxiosFault): H
     const parts = { status: 0, reason: 'no_answer', correlationId: '', request, fix, cause };
     return new HetznerError(`Hetzner's API is unreachable: ${code || message}`, parts);
   }
-  const parsed = ErrorAnswer.safeParse(response.data);
+  const parsed = ErrorResponse.safeParse(response.data);
   const reason = parsed.success ? parsed.data.error.code : 'no_json';
   const correlationId = readHeader(response.headers, 'x-correlation-id');
   const text = parsed.success ? parsed.data.error.message : 'the response is not from the API';
@@ -154,13 +154,13 @@ export function openApiSession(settings: HetznerSettings, shared: SharedState, s
   const get = (path: string, params: Record<string, string>) =>
     retry(async () => (await client.axios.get<Record<string, unknown>>(path, { params })).data);
 
-  async function waitForAction(action: ActionAnswer): Promise<void> {
+  async function waitForAction(action: ActionResponse): Promise<void> {
     const deadlineMs = performance.now() + settings.apiTimeoutMs;
     let now = action;
     for (let waitMs = settings.pollMs; now.status === 'running'; waitMs = Math.min(1.5 * waitMs, POLL_MS_MAX)) {
       await pause(waitMs);
       const isLast = performance.now() > deadlineMs;
-      now = parse(ActionAnswer, await retry(() => client.actions.get(action.id)), `GET /actions/${action.id}`);
+      now = parse(ActionResponse, await retry(() => client.actions.get(action.id)), `GET /actions/${action.id}`);
       if (isLast && now.status === 'running') throw actionError(now, 'timeout', 0, 'timeout');
     }
     if (now.status === 'error') throw actionError(now, now.error?.message ?? 'unknown', 422, now.error?.code ?? '');
@@ -178,17 +178,17 @@ export function openApiSession(settings: HetznerSettings, shared: SharedState, s
         const entries = (data as Record<string, unknown>)[key];
         if (!Array.isArray(entries)) throw unexpectedResponse(`GET ${path}`, `${key} is missing`);
         all.push(...entries.map((entry) => parse(schema, entry, `GET ${path}`)));
-        page = parse(PageAnswer, data, `GET ${path}`).meta.pagination.next_page;
+        page = parse(PageResponse, data, `GET ${path}`).meta.pagination.next_page;
       }
       return all;
     },
     async act(request) {
-      await waitForAction(parse(ActionAnswer, await send(() => request(client)), 'an action'));
+      await waitForAction(parse(ActionResponse, await send(() => request(client)), 'an action'));
     },
   };
 }
 
-function actionError({ id, command }: ActionAnswer, text: string, status: number, reason: string): HetznerError {
+function actionError({ id, command }: ActionResponse, text: string, status: number, reason: string): HetznerError {
   const parts = { status, reason, correlationId: '', request: `action ${id} ${command}`, fix: suggestFix(reason) };
   return new HetznerError(`Hetzner's action ${command} failed: ${text}`, parts);
 }

@@ -1,6 +1,12 @@
 import type { BalancerService } from '../modules/contract/cloud.ts';
 import type { ApiSession } from './client.ts';
-import { BalancerAnswer, NetworkAnswer, ServerAnswer, type ServiceAnswer, type TargetAnswer } from './schemas.ts';
+import {
+  BalancerResponse,
+  NetworkResponse,
+  ServerResponse,
+  type ServiceResponse,
+  type TargetResponse,
+} from './schemas.ts';
 
 export type Health = 'healthy' | 'unhealthy' | 'unknown';
 
@@ -31,15 +37,15 @@ export interface CurrentBalancer {
 /** Everything in the project that load balancers depend on. */
 export interface Project {
   balancers: CurrentBalancer[];
-  servers: ServerAnswer[];
-  networks: NetworkAnswer[];
+  servers: ServerResponse[];
+  networks: NetworkResponse[];
 }
 
-type HttpCheck = NonNullable<ServiceAnswer['health_check']['http']>;
+type HttpCheck = NonNullable<ServiceResponse['health_check']['http']>;
 
 const toHttpCheck = ({ path, tls, status_codes }: HttpCheck) => ({ http: { path, tls, statusCodes: status_codes } });
 
-function toService(answer: ServiceAnswer): BalancerService {
+function toService(answer: ServiceResponse): BalancerService {
   const { protocol, port, interval, timeout, retries, http } = answer.health_check;
   return {
     listenPort: answer.listen_port,
@@ -58,7 +64,7 @@ function toService(answer: ServiceAnswer): BalancerService {
   };
 }
 
-function toTarget(answer: TargetAnswer, servers: readonly ServerAnswer[]): CurrentTarget {
+function toTarget(answer: TargetResponse, servers: readonly ServerResponse[]): CurrentTarget {
   const { type: kind } = answer;
   if (kind === 'label_selector') {
     const name = answer.label_selector.selector;
@@ -74,7 +80,7 @@ function toTarget(answer: TargetAnswer, servers: readonly ServerAnswer[]): Curre
 }
 
 /** Converts a response. `servers` provide the names of its targets. */
-export function toBalancer(answer: BalancerAnswer, servers: readonly ServerAnswer[]): CurrentBalancer {
+export function toBalancer(answer: BalancerResponse, servers: readonly ServerResponse[]): CurrentBalancer {
   return {
     id: answer.id,
     name: answer.name,
@@ -94,16 +100,16 @@ export function listHealthyPorts({ health }: CurrentTarget): number[] {
 }
 
 /** All servers of the project. */
-export function readServers(api: ApiSession): Promise<ServerAnswer[]> {
-  return api.list('/servers', 'servers', ServerAnswer);
+export function readServers(api: ApiSession): Promise<ServerResponse[]> {
+  return api.list('/servers', 'servers', ServerResponse);
 }
 
 /** Reads the three lists at the same time. */
 export async function readProject(api: ApiSession): Promise<Project> {
   const [balancers, servers, networks] = await Promise.all([
-    api.list('/load_balancers', 'load_balancers', BalancerAnswer),
+    api.list('/load_balancers', 'load_balancers', BalancerResponse),
     readServers(api),
-    api.list('/networks', 'networks', NetworkAnswer),
+    api.list('/networks', 'networks', NetworkResponse),
   ]);
   return { balancers: balancers.map((answer) => toBalancer(answer, servers)), servers, networks };
 }

@@ -3,7 +3,7 @@ import { refuse, catchTransient, unapproved, type Preconditions } from './apply.
 import type { ApiSession } from './client.ts';
 import type { CloudChange } from './describe-changes.ts';
 import { HetznerError } from './errors.ts';
-import { RrsetAnswer, ZoneAnswer } from './schemas.ts';
+import { RrsetResponse, ZoneResponse } from './schemas.ts';
 
 export type RecordAction =
   | { do: 'create-rrset' | 'set-records'; record: DesiredRecord; from: string[] }
@@ -12,7 +12,7 @@ export type RecordAction =
 /** False if the project does not have the zone, or only as a secondary. */
 async function hasZone(api: ApiSession, zone: string): Promise<boolean> {
   try {
-    const { mode } = await api.read(`/zones/${encodeURIComponent(zone)}`, 'zone', ZoneAnswer);
+    const { mode } = await api.read(`/zones/${encodeURIComponent(zone)}`, 'zone', ZoneResponse);
     return mode === 'primary';
   } catch (error) {
     if (error instanceof HetznerError && error.status === 404) return false;
@@ -23,7 +23,7 @@ async function hasZone(api: ApiSession, zone: string): Promise<boolean> {
 const formatPath = ({ zone, name }: DesiredRecord) =>
   `/zones/${encodeURIComponent(zone)}/rrsets/${encodeURIComponent(name)}/A`;
 
-function reconcileRecord(record: DesiredRecord, current: RrsetAnswer | undefined): RecordAction[] {
+function reconcileRecord(record: DesiredRecord, current: RrsetResponse | undefined): RecordAction[] {
   if (current === undefined) return [{ do: 'create-rrset', record, from: [] }];
   const from = current.records.map(({ value }) => value).sort();
   const isCurrent = from.join() === [...record.addresses].sort().join();
@@ -65,7 +65,7 @@ export async function recordActions(
   records: readonly DesiredRecord[],
 ): Promise<RecordAction[] | undefined> {
   if (!(await hasZone(api, zone))) return undefined;
-  const found = await api.list(`/zones/${encodeURIComponent(zone)}/rrsets`, 'rrsets', RrsetAnswer, { type: 'A' });
+  const found = await api.list(`/zones/${encodeURIComponent(zone)}/rrsets`, 'rrsets', RrsetResponse, { type: 'A' });
   const findRrset = ({ name }: DesiredRecord) => found.find((rrset) => rrset.type === 'A' && rrset.name === name);
   return records.flatMap((record) => reconcileRecord(record, findRrset(record)));
 }

@@ -1,7 +1,7 @@
-import { toValue, type Count, type HostAnswer } from '../modules/contract/checks.ts';
+import { toValue, type Count, type HostReport } from '../modules/contract/checks.ts';
 
 /** A check result, as part of the answer of the host `hetzner`. */
-export type CloudCheck = HostAnswer['checks'][number];
+export type CloudCheck = HostReport['checks'][number];
 
 /** What was found for one check; the worst kind decides its result. */
 export interface Findings {

@@ -31,11 +31,11 @@ import {
 import { estimateRequestsLeft } from './rate-limit.ts';
 import { findObstacles, reconcile } from './reconcile.ts';
 import { resolve } from './resolve-ids.ts';
-import type { ServerAnswer } from './schemas.ts';
+import type { ServerResponse } from './schemas.ts';
 
 /** One Hetzner project. Every method throws HetznerError, or the signal's reason when that aborts. */
 export interface Hetzner {
-  listServers(): Promise<ServerAnswer[]>;
+  listServers(): Promise<ServerResponse[]>;
   runChecks(desired: DesiredCloud, signal: AbortSignal): Promise<CloudCheck[]>;
   /** What was done to servers and firewalls since an earlier cursor. */
   readActivity(before: ActivityCursor | undefined, signal: AbortSignal): Promise<Activity>;

@@ -4,7 +4,7 @@ import { validateId, type HetznerSettings, type ApiSession } from './client.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
 import type { HetznerError } from './errors.ts';
 import { fetchActions, findServer, type Boot } from './power.ts';
-import type { ServerAnswer } from './schemas.ts';
+import type { ServerResponse } from './schemas.ts';
 
 export interface PowerOffPreconditions extends Preconditions {
   /** The ports that still accept connections at the host's address. */
@@ -14,7 +14,7 @@ export interface PowerOffPreconditions extends Preconditions {
 /** A server is not powered off in any other state, such as `initializing`, `migrating` or `deleting`. */
 const STOPPABLE: readonly string[] = ['running', 'starting', 'stopping', 'off', 'unknown'];
 
-function describePowerOff({ address }: PowerOffWork, { id }: ServerAnswer): CloudChange {
+function describePowerOff({ address }: PowerOffWork, { id }: ServerResponse): CloudChange {
   const detail = `power off and keep off, data not yet on disk is lost (${address})`;
   return { kind: 'poweroff', target: `server ${id}`, detail };
 }

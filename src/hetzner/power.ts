@@ -5,7 +5,7 @@ import { validateId, type HetznerSettings, type ApiSession } from './client.ts';
 import { readServers } from './current-state.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
 import { isLost, type HetznerError } from './errors.ts';
-import { ActionAnswer, type ServerAnswer } from './schemas.ts';
+import { ActionResponse, type ServerResponse } from './schemas.ts';
 import { describeMismatch } from './server-checks.ts';
 
 export interface Boot {
@@ -56,10 +56,10 @@ export type PowerAction = keyof typeof ACTIONS;
 /** A request with a lost response may still arrive during this many times `retryMs`. */
 const SETTLING_PAUSES = 20;
 
-const Actions = z.array(ActionAnswer);
+const Actions = z.array(ActionResponse);
 
 /** The server's latest 50 actions, newest first. */
-export function fetchActions(api: ApiSession, serverId: number): Promise<ActionAnswer[]> {
+export function fetchActions(api: ApiSession, serverId: number): Promise<ActionResponse[]> {
   return api.read(`/servers/${validateId(serverId)}/actions?sort=id:desc&per_page=50`, 'actions', Actions);
 }
 
@@ -67,7 +67,7 @@ export function fetchActions(api: ApiSession, serverId: number): Promise<ActionA
 export async function findServer(
   api: ApiSession,
   { host, address }: Pick<PowerWork, 'host' | 'address'>,
-): Promise<ServerAnswer> {
+): Promise<ServerResponse> {
   const servers = await readServers(api);
   const fault = describeMismatch({ host, address }, servers);
   const server = servers.find(({ name }) => name === host);
@@ -76,13 +76,13 @@ export async function findServer(
   throw refuse(`${fault}.`, fix);
 }
 
-function actionFor({ status }: ServerAnswer): PowerAction {
+function actionFor({ status }: ServerResponse): PowerAction {
   return status === 'off' ? 'poweron' : 'reset';
 }
 
 function describePower(
   { address }: PowerWork,
-  { id }: ServerAnswer,
+  { id }: ServerResponse,
   { action, boot }: Pick<PowerCheckpoint, 'action' | 'boot'>,
 ): CloudChange {
   const unreachable = action === 'poweron' ? 'off' : 'unreachable over SSH';
@@ -127,7 +127,7 @@ export async function previewPower(
 }
 
 type PowerContext = PowerPreconditions &
-  Pick<HetznerSettings, 'announce'> & { work: PowerWork; server: ServerAnswer; retryMs: number };
+  Pick<HetznerSettings, 'announce'> & { work: PowerWork; server: ServerResponse; retryMs: number };
 
 /** Stores the state before the first request, so that a restarted worker does not reboot the host again. */
 async function writeCheckpoint(api: ApiSession, { boot, saveCheckpoint, nowMs, server, work }: PowerContext) {

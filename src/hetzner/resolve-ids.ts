@@ -1,7 +1,7 @@
 import { overlaps } from '../core/networks.ts';
 import type { DesiredBalancer } from '../modules/contract/cloud.ts';
 import type { Project } from './current-state.ts';
-import type { NetworkAnswer } from './schemas.ts';
+import type { NetworkResponse } from './schemas.ts';
 
 /** Why the desired state can't be reached, and what to do about it. */
 export interface Obstacle {
@@ -18,8 +18,8 @@ export interface Resolved {
 }
 
 /** The network zone of the subnet that contains the address; undefined if there is none for load balancers. */
-function findZone({ subnets }: NetworkAnswer, address: string): string | undefined {
-  const isMatch = ({ type, ip_range }: NetworkAnswer['subnets'][number]) =>
+function findZone({ subnets }: NetworkResponse, address: string): string | undefined {
+  const isMatch = ({ type, ip_range }: NetworkResponse['subnets'][number]) =>
     type !== 'vswitch' && ip_range !== undefined && overlaps(ip_range, address);
   return subnets.find(isMatch)?.network_zone;
 }

@@ -13,7 +13,7 @@ const readable = <T>(schema: z.ZodType<T>) =>
     entries.flatMap((entry) => schema.safeParse(entry).data ?? []),
   );
 
-export const NamedAnswer = z.object({ id, name: z.string() });
+export const NamedResponse = z.object({ id, name: z.string() });
 
 export const ListedAction = z.object({
   id,
@@ -22,13 +22,13 @@ export const ListedAction = z.object({
 });
 export type ListedAction = z.infer<typeof ListedAction>;
 
-export const ActionAnswer = z.object({
+export const ActionResponse = z.object({
   id,
   command: z.string(),
   status: z.enum(['running', 'success', 'error']),
   error: z.object({ code: z.string(), message: z.string() }).nullish(),
 });
-export type ActionAnswer = z.infer<typeof ActionAnswer>;
+export type ActionResponse = z.infer<typeof ActionResponse>;
 
 /** An action that a run is about to request: the server's first one with this command whose ID is above `after`. */
 export const ActionRequest = z.object({ server: z.number(), command: z.string(), after: z.number() });
@@ -40,14 +40,14 @@ const health = readable(
 
 const serverTarget = { use_private_ip: withDefault(z.boolean(), false), health_status: health };
 
-export const TargetAnswer = z.discriminatedUnion('type', [
+export const TargetResponse = z.discriminatedUnion('type', [
   z.object({ type: z.literal('server'), server: z.object({ id }), ...serverTarget }),
   z.object({ type: z.literal('ip'), ip: z.object({ ip: z.string() }), health_status: health }),
   z.object({ type: z.literal('label_selector'), label_selector: z.object({ selector: z.string() }) }),
 ]);
-export type TargetAnswer = z.infer<typeof TargetAnswer>;
+export type TargetResponse = z.infer<typeof TargetResponse>;
 
-export const ServiceAnswer = z.object({
+export const ServiceResponse = z.object({
   protocol: z.enum(['tcp', 'http', 'https']),
   listen_port: z.number().int(),
   destination_port: z.number().int(),
@@ -67,21 +67,21 @@ export const ServiceAnswer = z.object({
       .nullish(),
   }),
 });
-export type ServiceAnswer = z.infer<typeof ServiceAnswer>;
+export type ServiceResponse = z.infer<typeof ServiceResponse>;
 
-export const BalancerAnswer = z.object({
+export const BalancerResponse = z.object({
   id,
   name: z.string(),
   public_net: z.object({ enabled: z.boolean() }),
   private_net: readable(z.object({ network: id, ip: z.string() })),
   load_balancer_type: z.object({ name: z.string(), max_services: z.number().int() }),
   algorithm: z.object({ type: z.string() }),
-  services: readable(ServiceAnswer),
-  targets: readable(TargetAnswer),
+  services: readable(ServiceResponse),
+  targets: readable(TargetResponse),
 });
-export type BalancerAnswer = z.infer<typeof BalancerAnswer>;
+export type BalancerResponse = z.infer<typeof BalancerResponse>;
 
-export const ServerAnswer = z.object({
+export const ServerResponse = z.object({
   id,
   name: z.string(),
   status: z.string(),
@@ -89,27 +89,27 @@ export const ServerAnswer = z.object({
   protection: z.object({ delete: z.boolean(), rebuild: z.boolean() }).catch({ delete: false, rebuild: false }),
   private_net: readable(z.object({ network: id, ip: z.string(), alias_ips: readable(z.string()) })),
 });
-export type ServerAnswer = z.infer<typeof ServerAnswer>;
+export type ServerResponse = z.infer<typeof ServerResponse>;
 
-export const NetworkAnswer = z.object({
+export const NetworkResponse = z.object({
   id,
   name: z.string(),
   subnets: readable(z.object({ type: z.string(), ip_range: z.string().optional(), network_zone: z.string() })),
 });
-export type NetworkAnswer = z.infer<typeof NetworkAnswer>;
+export type NetworkResponse = z.infer<typeof NetworkResponse>;
 
-export const ZoneAnswer = z.object({ mode: z.enum(['primary', 'secondary']) });
+export const ZoneResponse = z.object({ mode: z.enum(['primary', 'secondary']) });
 
-export const RrsetAnswer = z.object({
+export const RrsetResponse = z.object({
   name: z.string(),
   type: z.string(),
   ttl: z.number().int().nullable(),
   records: z.array(z.object({ value: z.string() })),
 });
-export type RrsetAnswer = z.infer<typeof RrsetAnswer>;
+export type RrsetResponse = z.infer<typeof RrsetResponse>;
 
-export const PageAnswer = z.object({
+export const PageResponse = z.object({
   meta: z.object({ pagination: z.object({ next_page: z.number().int().nullable() }) }),
 });
 
-export const ErrorAnswer = z.object({ error: z.object({ code: z.string(), message: z.string() }) });
+export const ErrorResponse = z.object({ error: z.object({ code: z.string(), message: z.string() }) });

@@ -1,9 +1,9 @@
 import type { DesiredCloud } from '../modules/contract/cloud.ts';
 import type { Project } from './current-state.ts';
 import { buildResult, noFindings, type CloudCheck } from './findings.ts';
-import type { ServerAnswer } from './schemas.ts';
+import type { ServerResponse } from './schemas.ts';
 
-const listAddresses = ({ private_net }: ServerAnswer): string[] => private_net.map(({ ip }) => ip);
+const listAddresses = ({ private_net }: ServerResponse): string[] => private_net.map(({ ip }) => ip);
 
 const format = (addresses: readonly string[]): string =>
   addresses.length === 0 ? 'no private address' : addresses.join(' and ');
@@ -11,7 +11,7 @@ const format = (addresses: readonly string[]): string =>
 /** How a host's server differs from the inventory; empty if it doesn't. */
 export function describeMismatch(
   { host, address }: DesiredCloud['servers'][number],
-  servers: readonly ServerAnswer[],
+  servers: readonly ServerResponse[],
 ): string {
   const named = servers.find(({ name }) => name === host);
   const holder = servers.find((server) => listAddresses(server).includes(address));
@@ -35,7 +35,7 @@ export function assessServers(
   { servers }: Pick<Project, 'servers'>,
 ): CloudCheck {
   const faults = desired.map((one) => describeMismatch(one, servers)).filter((fault) => fault !== '');
-  const isKnown = (server: ServerAnswer) =>
+  const isKnown = (server: ServerResponse) =>
     otherServers.includes(server.name) ||
     desired.some(({ host, address }) => host === server.name || listAddresses(server).includes(address));
   const unknownServers = servers.filter((server) => !isKnown(server));

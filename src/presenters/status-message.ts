@@ -1,6 +1,6 @@
 import { count } from '../core/text.ts';
 import type { HostState, StepState } from '../jobs/run/state.ts';
-import { isPassing, type Answer, type CheckResult, type CheckSpec } from '../modules/contract/checks.ts';
+import { isPassing, type CheckStatus, type CheckResult, type CheckSpec } from '../modules/contract/checks.ts';
 import type { Module, ServiceSummary } from '../modules/contract/module.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';
 import { logActions } from './app-messages.ts';
@@ -179,7 +179,7 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
 
 /** A line for each check, failed ones first. A service that is down is reason enough, and named elsewhere. */
 export function checkLines(checks: readonly CheckSpec[], results: readonly CheckResult[]): Text[] {
-  const order: readonly Answer[] = ['fail', 'unknown', 'warn', 'pass'];
+  const order: readonly CheckStatus[] = ['fail', 'unknown', 'warn', 'pass'];
   const sorted = order.flatMap((answer) => results.filter((one) => one.answer === answer));
   return sorted.map(({ check, answer, text, stopped = [] }) => {
     const title = checks.find(({ id }) => id === check)?.title ?? check;

@@ -12,7 +12,7 @@ import { ConfigError, ExternalError, KeybuzzError, RedisReplyError } from '../co
 import { createRedact, type Secret } from '../core/secret.ts';
 import { count, listNames } from '../core/text.ts';
 import { isLost, HetznerError, openHetzner } from '../hetzner/index.ts';
-import type { ServerAnswer } from '../hetzner/schemas.ts';
+import type { ServerResponse } from '../hetzner/schemas.ts';
 import { getSshPort } from '../inventory/index.ts';
 import { openPagerState } from '../monitoring/alerts/pager-state.ts';
 import { openCredentials } from '../jobs/steps/credentials.ts';
@@ -176,7 +176,7 @@ async function checkImport(
 }
 
 /** The servers of the token's project. Throws HetznerError. */
-export function listServers(token: Secret, endpoint: string): Promise<ServerAnswer[]> {
+export function listServers(token: Secret, endpoint: string): Promise<ServerResponse[]> {
   return openHetzner({ token, endpoint, retryMs: 500, pollMs: 500, apiTimeoutMs: 10_000 }).listServers();
 }
 

@@ -38,7 +38,7 @@ const STEPS: Step[] = [
 ];
 
 /** What a person would have been asked for, and no option or variable has. */
-async function listMissingAnswers(setup: Setup): Promise<ValidationError[]> {
+async function listMissingReports(setup: Setup): Promise<ValidationError[]> {
   const { options, environment } = setup;
   const missing: ValidationError[] = [];
   const need = (where: string, fix: string) => missing.push({ where, what: 'is missing', fix });
@@ -65,7 +65,7 @@ async function listMissingAnswers(setup: Setup): Promise<ValidationError[]> {
  */
 export async function* runSetup(setup: Setup): AsyncGenerator<Finding> {
   if (setup.prompts === undefined && !setup.options.isDryRun) {
-    const missing = await listMissingAnswers(setup);
+    const missing = await listMissingReports(setup);
     if (missing.length > 0) throw configError('This unattended setup', 'KEYBUZZ_ANSWERS_MISSING', missing);
   }
   warnOfIgnoredSettings(setup);

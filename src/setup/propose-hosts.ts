@@ -1,4 +1,4 @@
-import type { ServerAnswer } from '../hetzner/schemas.ts';
+import type { ServerResponse } from '../hetzner/schemas.ts';
 import { DEFAULT_PLATFORM, type Host } from '../inventory/index.ts';
 
 type Role = Pick<Host, 'role' | 'subrole' | 'stack'>;
@@ -24,7 +24,7 @@ function findRole(text: string): Role | undefined {
 }
 
 /** An inventory for the servers that have a private address. The labels `env`, `role` and `subrole` outweigh the name. */
-export function proposeHosts(servers: readonly Pick<ServerAnswer, 'name' | 'labels' | 'private_net'>[]): Host[] {
+export function proposeHosts(servers: readonly Pick<ServerResponse, 'name' | 'labels' | 'private_net'>[]): Host[] {
   const hosts = servers
     .toSorted((one, other) => one.name.localeCompare(other.name, 'en'))
     .flatMap(({ name: fullName, labels = {}, private_net: [network] }, index): Host[] => {

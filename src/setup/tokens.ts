@@ -7,7 +7,7 @@ import { readSettings, SETTINGS_FILES } from '../config/installation.ts';
 import { BotVariables, CHANNEL_ID, WorkerVariables } from '../config/variables.ts';
 import { ConfigError, KeybuzzError } from '../core/errors.ts';
 import { projectFile } from '../core/project-file.ts';
-import type { ServerAnswer } from '../hetzner/schemas.ts';
+import type { ServerResponse } from '../hetzner/schemas.ts';
 import type { Setup } from './context.ts';
 import { listServers } from './doctor.ts';
 import { GENERATED_DIRECTORY, PUBLIC, readText, saveFile } from './files.ts';
@@ -64,7 +64,7 @@ function isWanted(setup: Setup, variable: string, isRequested: boolean): boolean
   return false;
 }
 
-function readServers(settings: Environment): Promise<ServerAnswer[]> {
+function readServers(settings: Environment): Promise<ServerResponse[]> {
   const schema = WorkerVariables.pick({ HCLOUD_TOKEN: true, HCLOUD_ENDPOINT: true }).required();
   const { HCLOUD_TOKEN, HCLOUD_ENDPOINT } = loadVariables(schema, settings, 'The token');
   return listServers(HCLOUD_TOKEN, HCLOUD_ENDPOINT);
@@ -77,7 +77,7 @@ const HETZNER: Token = {
 };
 
 /** The servers of the Hetzner project; undefined without a token. */
-export async function findServers(setup: Setup): Promise<ServerAnswer[] | undefined> {
+export async function findServers(setup: Setup): Promise<ServerResponse[] | undefined> {
   const token = await obtainToken(setup, HETZNER);
   setup.found.hetznerToken = token;
   return token === '' ? undefined : readServers(withToken(setup, HETZNER.variable, token));

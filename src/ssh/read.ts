@@ -11,7 +11,7 @@ import {
   endingOfTimeout,
   endingUnknown,
   toScriptResult,
-  type Ending,
+  type ScriptEnding,
   type ScriptResult,
 } from './protocol/result.ts';
 import type { AssembledScript, Inputs, SshTarget } from './protocol/target.ts';
@@ -76,7 +76,7 @@ export async function runRead(pool: SshPool, target: SshTarget, request: ReadReq
 }
 
 /** How a script that changes nothing has ended. */
-export function endingOfEnd(end: ScriptEnd, { target, timeoutSeconds }: EndContext): Ending {
+export function endingOfEnd(end: ScriptEnd, { target, timeoutSeconds }: EndContext): ScriptEnding {
   switch (end.kind) {
     case 'exited':
       return end.code === 124 ? endingOfTimeout(timeoutSeconds, target.host) : endingOfExit(end.code, target.host);
@@ -96,7 +96,7 @@ export function endingOfEnd(end: ScriptEnd, { target, timeoutSeconds }: EndConte
 }
 
 /** Rethrows unexpected errors. */
-export function endingOfError(error: unknown, signal: AbortSignal | undefined): Ending {
+export function endingOfError(error: unknown, signal: AbortSignal | undefined): ScriptEnding {
   if (signal?.aborted) return ABORTED;
   if (error instanceof KeybuzzError) return endingUnknown(error);
   throw error;

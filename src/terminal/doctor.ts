@@ -1,5 +1,5 @@
 import { listNames } from '../core/text.ts';
-import type { Answer } from '../modules/contract/checks.ts';
+import type { CheckStatus } from '../modules/contract/checks.ts';
 import type { Message } from '../presenters/message/message.ts';
 import type { Text } from '../presenters/message/rich-text.ts';
 import { ANSWER_MARKS } from '../presenters/run/checklist-message.ts';
@@ -8,7 +8,7 @@ import { EXIT } from './exit-code.ts';
 /** One result of `doctor`. `unknown`: it couldn't be checked. */
 export interface Finding {
   check: string;
-  answer: Answer;
+  answer: CheckStatus;
   text: string;
   /** Empty when there is nothing to do. */
   fix: string;

@@ -16,7 +16,7 @@ import { nextEvent } from '../../src/jobs/store/run-log.ts';
 import { replyMessage } from '../../src/presenters/reply-messages.ts';
 import { runMessage } from '../../src/presenters/run/messages.ts';
 import { parseAnswer } from '../../src/ssh/detached/control-script.ts';
-import { endingOfAnswer, parseFollowAnswer, reasonOfState } from '../../src/ssh/detached/exit-status.ts';
+import { endingOfReply, parseFollowReply, reasonOfState } from '../../src/ssh/detached/exit-status.ts';
 import { createOutputReader, type ReadOutput } from '../../src/ssh/protocol/output.ts';
 import { endingOfExit, toScriptResult } from '../../src/ssh/protocol/result.ts';
 import { progressLines } from '../../src/terminal/follow.ts';
@@ -171,8 +171,8 @@ describe('any answer of a compromised host to our control scripts', () => {
         fc.property(answer, ([words, rest]) => {
           const read = parseAnswer(Buffer.from(`::answer ${words.join(' ')}\n${rest}`)).words ?? [];
           assertTerminal(read);
-          const followed = parseFollowAnswer(read);
-          const ending = followed === undefined ? 'running' : endingOfAnswer(followed, target);
+          const followed = parseFollowReply(read);
+          const ending = followed === undefined ? 'running' : endingOfReply(followed, target);
           const { reason, exitCode } = ending === 'running' ? { reason: '', exitCode: 1 } : ending;
           const states = [reason, reasonOfState(read[0] ?? '', target)];
           for (const part of states) assertTerminal([part]);

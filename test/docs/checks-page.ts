@@ -1,4 +1,4 @@
-import type { Answer } from '../../src/modules/contract/checks.ts';
+import type { CheckStatus } from '../../src/modules/contract/checks.ts';
 import { findModule } from '../../src/modules/index.ts';
 import { buildAppsTable } from '../fleet/apps/faults.ts';
 import { BASE_TABLE, INVENTORY_TABLE } from '../fleet/base/faults.ts';
@@ -60,13 +60,13 @@ export const FAULT_TABLES: readonly FaultTable[] = [
   BACKUP_TABLE,
 ];
 
-const ANSWERS: readonly Answer[] = ['fail', 'warn', 'unknown', 'pass'];
+const ANSWERS: readonly CheckStatus[] = ['fail', 'warn', 'unknown', 'pass'];
 
 /** The paragraphs of a section. It has a line for each fault, and a line for each check that no fault changes. */
 function formatSection({ module, variant, note, unusual, faults, fixtures }: FaultTable): string[] {
   const checks = findModule(module)?.checks.map(({ id }) => id) ?? [];
   /** "fail `a`, `b`; unknown `c`" */
-  const formatAnswers = (answers: Readonly<Record<string, Answer>>) =>
+  const formatAnswers = (answers: Readonly<Record<string, CheckStatus>>) =>
     ANSWERS.flatMap((answer) => {
       const ids = checks.filter((check) => answers[check] === answer).map((check) => `\`${check}\``);
       return ids.length === 0 ? [] : [`${answer} ${ids.join(', ')}`];

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import type { Answer, CheckResult } from '../../src/modules/contract/checks.ts';
+import type { CheckStatus, CheckResult } from '../../src/modules/contract/checks.ts';
 import type { Fleet } from './host/fleet.ts';
 import { until } from './host/process.ts';
 import { isLong } from '../long/options.ts';
@@ -29,7 +29,7 @@ export interface InjectedFault {
   /** Must restore the previous state: the next fault starts once all checks have their old results. */
   undo: Act;
   /** The checks that change, with their new results; all others must stay the same. */
-  turns: Readonly<Record<string, Answer>>;
+  turns: Readonly<Record<string, CheckStatus>>;
 }
 
 /** What the module's test provides. Created for the first fault, because the hosts are only opened in `beforeAll`. */
@@ -61,7 +61,7 @@ export interface FaultTable {
   /** A note for readers on how it was tested, for example with a fake. */
   note?: string;
   /** The checks that don't pass on healthy test hosts, with their results. */
-  unusual: Readonly<Record<string, Answer>>;
+  unusual: Readonly<Record<string, CheckStatus>>;
   faults: readonly InjectedFault[];
   fixtures: readonly Fixture[];
 }
@@ -82,7 +82,7 @@ const ASK_AGAIN_MS = 500;
 /** With a fault, all checks may have to wait for one host. */
 const TEST_MS = 1_200_000;
 
-type CheckReport = Readonly<Record<string, Answer>>;
+type CheckReport = Readonly<Record<string, CheckStatus>>;
 
 async function readAnswers({ ask }: Injectable): Promise<CheckReport> {
   return Object.fromEntries((await ask()).map(({ check, answer }) => [check, answer]));

@@ -257,7 +257,7 @@ describe('an update, from the slash command to its result', () => {
       const run = await play(`reboot ${WORKER}`);
       expect(describeOutcome(run)).toMatch(/^ok/);
       const left = run.steps.find(({ id }) => id === 'leave-lb')?.hosts.find(({ host }) => host === 'lb-keybuzz-1');
-      expect([left?.note, isTarget()]).toEqual([{ healthyPorts: '80,443' }, true]);
+      expect([left?.checkpoint, isTarget()]).toEqual([{ healthyPorts: '80,443' }, true]);
     });
 
     it('a reboot of a worker does not end before these ports are healthy again', async () => {

@@ -5,7 +5,7 @@ import { Secret } from '../../src/core/secret.ts';
 import { estimateRequestsLeft, readRateLimit, computeWaitMs } from '../../src/hetzner/rate-limit.ts';
 import { openApiSession } from '../../src/hetzner/client.ts';
 import { HetznerError, openHetzner } from '../../src/hetzner/index.ts';
-import { ServerAnswer } from '../../src/hetzner/schemas.ts';
+import { ServerResponse } from '../../src/hetzner/schemas.ts';
 import { desiredCloud, buildReconcileWork, startProject, type TestProject } from './project.ts';
 
 let project: TestProject;
@@ -30,7 +30,7 @@ describe("Hetzner's client", () => {
   it('reads all pages of servers, also those without a datacenter or public address', async () => {
     project = await startProject();
     const api = openApiSession(project.settings, { rateLimit: undefined }, NEVER);
-    expect(await api.list('/servers', 'servers', ServerAnswer)).toHaveLength(project.sandbox.world.servers.size);
+    expect(await api.list('/servers', 'servers', ServerResponse)).toHaveLength(project.sandbox.world.servers.size);
     expect(project.sandbox.world.servers.size).toBeGreaterThan(50);
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { toBalancer } from '../../src/hetzner/current-state.ts';
-import { BalancerAnswer, NetworkAnswer, ServerAnswer } from '../../src/hetzner/schemas.ts';
+import { BalancerResponse, NetworkResponse, ServerResponse } from '../../src/hetzner/schemas.ts';
 
 const SERVER = { id: 1, name: 'redis-01', status: 'running' };
 const CHECK = { protocol: 'http', port: 80, interval: 3, timeout: 2, retries: 3 };
@@ -16,14 +16,14 @@ const BALANCER = {
   targets: [],
 };
 
-const readBalancer = (fields: object) => toBalancer(BalancerAnswer.parse({ ...BALANCER, ...fields }), []);
+const readBalancer = (fields: object) => toBalancer(BalancerResponse.parse({ ...BALANCER, ...fields }), []);
 
 describe("Hetzner's responses", () => {
   it.each([{ network: 3 }, { network: 3, ip: null }, {}])(
     'may have the private_net entry %j beside a usable one',
     (odd) => {
       const private_net = [odd, { network: 4, ip: '10.0.0.1', alias_ips: null }];
-      expect(ServerAnswer.parse({ ...SERVER, private_net }).private_net).toEqual([
+      expect(ServerResponse.parse({ ...SERVER, private_net }).private_net).toEqual([
         { network: 4, ip: '10.0.0.1', alias_ips: [] },
       ]);
       expect(readBalancer({ private_net }).networks).toEqual([{ id: 4, ip: '10.0.0.1' }]);
@@ -54,7 +54,10 @@ describe("Hetzner's responses", () => {
   });
 
   it('may have null for a list, and count as unprotected without the field', () => {
-    expect(NetworkAnswer.parse({ id: 1, name: '', subnets: null }).subnets).toEqual([]);
-    expect(ServerAnswer.parse({ ...SERVER, private_net: null }).protection).toEqual({ delete: false, rebuild: false });
+    expect(NetworkResponse.parse({ id: 1, name: '', subnets: null }).subnets).toEqual([]);
+    expect(ServerResponse.parse({ ...SERVER, private_net: null }).protection).toEqual({
+      delete: false,
+      rebuild: false,
+    });
   });
 });

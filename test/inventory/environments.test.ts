@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import { createExecute, viewRun } from '../../src/commands/index.ts';
 import { planRequest } from '../../src/commands/planning/plan.ts';
 import { assessServers } from '../../src/hetzner/server-checks.ts';
-import type { ServerAnswer } from '../../src/hetzner/schemas.ts';
+import type { ServerResponse } from '../../src/hetzner/schemas.ts';
 import { parseInventory, select, type Inventory } from '../../src/inventory/index.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { describeCloud } from '../../src/modules/lb/balancers.ts';
@@ -42,7 +42,7 @@ describe('a host of another environment', () => {
   it('may be in the Hetzner project, or not', () => {
     const desired = describeCloud(inventory);
     const servers = [...desired.servers, { host: 'minio-04', address: '10.0.0.116' }].map(
-      ({ host, address }) => ({ name: host, private_net: [{ ip: address }] }) as ServerAnswer,
+      ({ host, address }) => ({ name: host, private_net: [{ ip: address }] }) as ServerResponse,
     );
     expect(assessServers(desired, { servers }).answer).toBe('pass');
   });

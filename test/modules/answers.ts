@@ -1,4 +1,4 @@
-import type { CheckResult, HostAnswer } from '../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { CLUSTER_PORTS } from '../../src/modules/shared/cluster-ports.ts';
 
@@ -6,7 +6,7 @@ import { CLUSTER_PORTS } from '../../src/modules/shared/cluster-ports.ts';
 export type Fault = [host: string, facts: Record<string, string>];
 
 /** The answers with these faults in them; an empty value removes the fact. */
-export function faultyAnswers(healthy: readonly HostAnswer[], faults: readonly Fault[]): HostAnswer[] {
+export function faultyAnswers(healthy: readonly HostReport[], faults: readonly Fault[]): HostReport[] {
   return healthy.map((answer) => {
     const changed = faults.filter(([host]) => host === answer.host).map(([, facts]) => facts);
     const facts = Object.entries(Object.fromEntries([answer.facts, ...changed].flatMap((one) => Object.entries(one))));
@@ -15,7 +15,7 @@ export function faultyAnswers(healthy: readonly HostAnswer[], faults: readonly F
 }
 
 /** The answers when these hosts are unreachable. */
-export function silentAnswers(healthy: readonly HostAnswer[], hosts: readonly string[]): HostAnswer[] {
+export function silentReports(healthy: readonly HostReport[], hosts: readonly string[]): HostReport[] {
   return healthy.map((answer) =>
     hosts.includes(answer.host) ? { ...answer, outcome: 'unknown', facts: {}, reason: 'no answer in 20 s' } : answer,
   );

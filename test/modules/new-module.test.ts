@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { planChecklist } from '../../src/commands/planning/stages.ts';
-import type { HostAnswer } from '../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { createModules } from '../../src/modules/index.ts';
 import { defineModule } from '../../src/modules/shared/define-module.ts';
@@ -39,7 +39,7 @@ const qdrant = defineModule({
 });
 
 /** The answer for the check `cluster-ports`, which the module gets for its port `from peers`. */
-const PORTS_CLOSED: HostAnswer = {
+const PORTS_CLOSED: HostReport = {
   host: 'install-01',
   outcome: 'ok',
   facts: { 'open.10.0.0.136': '' },

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { loadInventory } from '../../src/inventory/index.ts';
-import { CheckResult, type HostAnswer } from '../../src/modules/contract/checks.ts';
+import { CheckResult, type HostReport } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import type { ScriptStep, Step } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
@@ -106,11 +106,11 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
       host: fc.constantFrom(...names, 'a-stranger'),
       outcome: fc.constantFrom('ok' as const, 'failed' as const, 'unknown' as const),
       facts,
-      checks: fc.constant<HostAnswer['checks']>([]),
+      checks: fc.constant<HostReport['checks']>([]),
       reason: fc.string(),
     });
     fc.assert(
-      fc.property(fc.array(answer, { maxLength: 8 }), (answers: HostAnswer[]) => {
+      fc.property(fc.array(answer, { maxLength: 8 }), (answers: HostReport[]) => {
         const results = module.assess(inventory, answers);
         expect(results.map((result) => result.check)).toEqual(module.checks.map((check) => check.id));
         expect(results.map((result) => CheckResult.parse(result))).toEqual(results);

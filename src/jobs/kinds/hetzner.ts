@@ -8,7 +8,7 @@ import type { Change } from '../run/events.ts';
 import { nameHost, toProblem } from '../run/preview.ts';
 import { findHostState, hasSameLocks, type HostState, type RunState } from '../run/state.ts';
 import { isRedisFailure } from '../store/redis.ts';
-import { performFence, previewFence } from '../steps/fence.ts';
+import { performPowerOff, previewPowerOff } from '../steps/power-off.ts';
 import { performPower, previewPower } from '../steps/power.ts';
 import {
   requireProject,
@@ -48,19 +48,19 @@ const isManagedElsewhere = ({ hetzner }: WorkerContext, work: CloudWork): boolea
 async function previewWork(
   context: WorkerContext,
   work: CloudWork,
-  note: HostState['note'],
+  checkpoint: HostState['checkpoint'],
   signal: AbortSignal,
 ): Promise<CloudPreview> {
-  if (work.do === 'power') return previewPower(context, work, note, signal);
-  if (work.do === 'fence') return previewFence(context, work, signal);
+  if (work.do === 'power') return previewPower(context, work, checkpoint, signal);
+  if (work.do === 'fence') return previewPowerOff(context, work, signal);
   if (isManagedElsewhere(context, work)) return { changes: [], notes: [], obstacles: [] };
   return requireProject(context).preview(work, signal);
 }
 
 async function preview({ context, state, signal }: ReadJob, step: HetznerStep, host: string): Promise<Found> {
   try {
-    const note = findHostState(state, step.id, host)?.note;
-    const { changes, notes, obstacles } = await previewWork(context, findWork(step, host), note, signal);
+    const checkpoint = findHostState(state, step.id, host)?.checkpoint;
+    const { changes, notes, obstacles } = await previewWork(context, findWork(step, host), checkpoint, signal);
     return {
       changes: changes.map((change) => toChange(step, host, change)),
       diffs: notes.length === 0 ? [] : [{ host, target: host, text: notes.join('\n') }],
@@ -109,7 +109,7 @@ function readHealthyPorts(state: RunState, work: CloudWork): number[] {
     'target' in other && other.target === work.target && getPlace(other) === place;
   return state.plan.steps
     .filter((step) => step.kind === 'hetzner' && step.work.some(isForSameTarget))
-    .flatMap(({ id }) => portsIn(findHostState(state, id, place)?.note?.healthyPorts));
+    .flatMap(({ id }) => portsIn(findHostState(state, id, place)?.checkpoint?.healthyPorts));
 }
 
 async function perform(
@@ -123,28 +123,28 @@ async function perform(
     // Leaving and rejoining a load balancer follow from the host's approved reboot, and can change nothing else.
     return step.work.some(isLifeCycle) || wasShown(now, toChange(step, host, change));
   };
-  const writeNote = async (note: Record<string, string>, change?: CloudChange) => {
+  const saveCheckpoint = async (checkpoint: Record<string, string>, change?: CloudChange) => {
     const after = await log.append((now) => {
       const found = findHostState(now, step.id, host);
-      if (found?.status !== 'running' || found.note !== undefined) return undefined;
+      if (found?.status !== 'running' || found.checkpoint !== undefined) return undefined;
       if (change !== undefined && !wasShown(now, toChange(step, host, change))) return undefined;
-      return { type: 'host.noted', step: step.id, host, attempt: found.attempt, note };
+      return { type: 'host.noted', step: step.id, host, attempt: found.attempt, note: checkpoint };
     });
-    return findHostState(after, step.id, host)?.note;
+    return findHostState(after, step.id, host)?.checkpoint;
   };
   const preconditions = { isApproved, timeoutMs: step.timeoutSeconds * 1000 };
   const work = findWork(step, host);
-  if (work.do === 'fence') return performFence(context, work, preconditions, signal);
+  if (work.do === 'fence') return performPowerOff(context, work, preconditions, signal);
   if (work.do === 'power') {
-    const note = findHostState(state, step.id, host)?.note;
-    return performPower(context, work, { ...preconditions, note, writeNote }, signal);
+    const checkpoint = findHostState(state, step.id, host)?.checkpoint;
+    return performPower(context, work, { ...preconditions, checkpoint, saveCheckpoint }, signal);
   }
   if (isManagedElsewhere(context, work)) return [];
-  const noteHealthyPorts = async (ports: readonly number[]) => {
-    await writeNote({ healthyPorts: ports.join() });
+  const saveHealthyPorts = async (ports: readonly number[]) => {
+    await saveCheckpoint({ healthyPorts: ports.join() });
   };
   const healthyBefore = readHealthyPorts(state, work);
-  return requireProject(context).apply(work, { ...preconditions, noteHealthyPorts, healthyBefore }, signal);
+  return requireProject(context).apply(work, { ...preconditions, saveHealthyPorts, healthyBefore }, signal);
 }
 
 /**

@@ -149,12 +149,12 @@ async function read(context: WorkerContext, task: HostTask, call: ScriptCall): P
   let contactMs = performance.now();
   for (;;) {
     // The time is taken before the try. So if this process was paused, the host gets one more try.
-    const askedMs = performance.now();
+    const triedMs = performance.now();
     context.pool.renew(getSshTarget(context, task.host));
     const result = await runOnce(context, task, call, REPEATED_SECONDS);
     if (result.exitCode !== null) contactMs = performance.now();
-    if (result.outcome === 'ok' || askedMs > deadlineMs) return result;
-    if (askedMs - contactMs > context.unreachableMs) return { ...result, outcome: 'unknown' };
+    if (result.outcome === 'ok' || triedMs > deadlineMs) return result;
+    if (triedMs - contactMs > context.unreachableMs) return { ...result, outcome: 'unknown' };
     await delay(REPEAT_MS, undefined, { signal: task.signal });
   }
 }

@@ -136,11 +136,11 @@ function decideOpeningChecks(state: RunState): NextAction | undefined {
  */
 function decideOldResume(state: RunState, nowMs: number): NextAction | undefined {
   const { approval, resumedAt = '' } = state;
-  const askedAt = [resumedAt, ...(approval?.given ?? []).map(({ at }) => at)].sort().at(-1) ?? '';
+  const agreedAt = [resumedAt, ...(approval?.given ?? []).map(({ at }) => at)].sort().at(-1) ?? '';
   const mayGoOn = state.status !== 'paused' && (approval === undefined || approval.decision === 'approved');
-  if (askedAt === '' || !mayGoOn || state.cancel !== undefined || isWorking(state)) return undefined;
-  if (nowMs < Date.parse(askedAt) + state.gate.expiresAfterSeconds * 1000) return undefined;
-  if (!hasTouched(state) || hasChangedSince(state, askedAt)) return undefined;
+  if (agreedAt === '' || !mayGoOn || state.cancel !== undefined || isWorking(state)) return undefined;
+  if (nowMs < Date.parse(agreedAt) + state.gate.expiresAfterSeconds * 1000) return undefined;
+  if (!hasTouched(state) || hasChangedSince(state, agreedAt)) return undefined;
   // A rolling run holds no locks while it is paused.
   if (isRolling(state.plan) && holdsOrAwaitsLocks(state)) return { do: 'release-locks' };
   const reason = 'The run waited too long for a worker or a lock after it was resumed or approved.';

@@ -198,7 +198,7 @@ export const EventBody = z.discriminatedUnion('type', [
     work: z.number().int().positive(),
   }),
   z.object({ type: z.literal('host.progress'), ...stepHost, done: z.number(), total: z.number(), text: z.string() }),
-  /** The state before an action that must not be repeated. Written first, so that another worker can take over. */
+  /** A checkpoint before an action that must not be repeated. It is written first, so that another worker can take over. */
   z.object({ type: z.literal('host.noted'), ...stepHost, note: z.record(z.string(), z.string()) }),
   z.object({
     type: z.literal('host.finished'),

@@ -23,7 +23,7 @@ function freshHost(host: string): HostState {
     changes: [],
     checks: [],
     facts: {},
-    note: undefined,
+    checkpoint: undefined,
     tail: [],
     outputBytes: 0,
     exitCode: null,
@@ -105,12 +105,12 @@ function applyHostEvent(
 ) {
   const moved = withHost(state, body, (host) => {
     if (body.type === 'host.started') {
-      const { host: name, note } = host;
+      const { host: name, checkpoint } = host;
       const { attempt, work } = body;
-      return { ...freshHost(name), note, status: 'running', attempt, work, startedAt: event.at };
+      return { ...freshHost(name), checkpoint, status: 'running', attempt, work, startedAt: event.at };
     }
     if (body.attempt !== host.attempt || host.status !== 'running') return {};
-    if (body.type === 'host.noted') return { note: host.note ?? body.note };
+    if (body.type === 'host.noted') return { checkpoint: host.checkpoint ?? body.note };
     if (body.type === 'host.progress') {
       return { progress: { done: body.done, total: body.total, text: body.text } };
     }

@@ -1,4 +1,4 @@
-import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
+import type { CheckStatus, CheckResult } from '../../modules/contract/checks.ts';
 import { type Step, isAlways, isMeasurement } from '../../modules/contract/plan.ts';
 import { findLeftOut } from './next-action.ts';
 import type { RunState, RunSteps, StepState } from './state.ts';
@@ -26,16 +26,16 @@ export function newestChecks(steps: readonly StepState[]): readonly CheckResult[
 }
 
 /** Worst first. */
-const BY_WEIGHT: readonly Answer[] = ['fail', 'unknown', 'warn', 'pass'];
+const BY_WEIGHT: readonly CheckStatus[] = ['fail', 'unknown', 'warn', 'pass'];
 
 /** The worst of these; `pass` when there is none. */
-export function worstStatus(answers: readonly Answer[]): Answer {
-  return BY_WEIGHT.find((answer) => answers.includes(answer)) ?? 'pass';
+export function worstStatus(statuses: readonly CheckStatus[]): CheckStatus {
+  return BY_WEIGHT.find((status) => statuses.includes(status)) ?? 'pass';
 }
 
 /** Checks with the same answer and the same reason. */
 export interface CheckGroup {
-  answer: Answer;
+  answer: CheckStatus;
   text: string;
   checks: CheckResult[];
 }

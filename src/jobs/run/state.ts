@@ -40,8 +40,8 @@ export interface HostState {
   /** `::check` and `::fact` lines of its script. */
   checks: CheckResult[];
   facts: Record<string, string>;
-  /** The state before the first attempt, as its worker noted it; later attempts keep it. */
-  note: Record<string, string> | undefined;
+  /** What the worker saw before the first attempt at an action that must not be repeated. Later attempts keep it. */
+  checkpoint: Record<string, string> | undefined;
   tail: string[];
   outputBytes: number;
   exitCode: number | null;

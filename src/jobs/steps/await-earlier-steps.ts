@@ -6,7 +6,7 @@ import type { HostTask } from './host-task.ts';
 import { getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Pause before asking an unreachable host again, ms. */
-const ASK_AGAIN_MS = 500;
+const POLL_MS = 500;
 
 /** Work of earlier steps that may still be running on this host. */
 function listOpenWork(state: RunState, task: HostTask): RunKey[] {
@@ -39,7 +39,7 @@ export async function awaitEarlierWork(
       task.signal.throwIfAborted();
       if (workState === 'unknown' || workState === 'prepared') {
         if (isLast) return reason;
-        await delay(ASK_AGAIN_MS, undefined, { signal: task.signal });
+        await delay(POLL_MS, undefined, { signal: task.signal });
         continue;
       }
       if (workState !== 'running') break;

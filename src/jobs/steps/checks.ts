@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { explainError, HostError } from '../../core/errors.ts';
 import { GitError } from '../../git/program.ts';
-import { findOutages, type HostAnswer, type CheckReport } from '../../modules/contract/checks.ts';
+import { findOutages, type HostReport, type CheckReport } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { STATUS_FACTS } from '../../modules/contract/facts.ts';
 import { notPassing } from '../../modules/contract/findings.ts';
@@ -37,11 +37,11 @@ function explainProbe({ host, timeoutSeconds }: Probe, { code, reason, malformed
   return nameHost(host, reason);
 }
 
-const emptyReport = (host: string): HostAnswer => ({ host, outcome: 'ok', facts: {}, checks: [], reason: '' });
+const emptyReport = (host: string): HostReport => ({ host, outcome: 'ok', facts: {}, checks: [], reason: '' });
 
 /** A host's report, and whether it is empty because we can't log in. */
 interface ProbeResult {
-  report: HostAnswer & HostProblem;
+  report: HostReport & HostProblem;
   isUnreachable?: boolean;
   isUnenrolled?: boolean;
 }
@@ -84,7 +84,7 @@ async function runProbe(
 }
 
 /** Returns the state of the module's cloud resources, as the report of one more host. Most modules have no such report. */
-async function probeCloud(context: WorkerContext, module: Module, signal: AbortSignal): Promise<HostAnswer[]> {
+async function probeCloud(context: WorkerContext, module: Module, signal: AbortSignal): Promise<HostReport[]> {
   if (module.cloud === undefined) return [];
   try {
     const checks = await requireProject(context).runChecks(module.cloud(context.inventory), signal);
@@ -96,7 +96,7 @@ async function probeCloud(context: WorkerContext, module: Module, signal: AbortS
 }
 
 /** Returns the images that Git names, as the report of one more host. Without a repository there is no such report. */
-async function probeGit({ git }: WorkerContext, module: Module): Promise<HostAnswer[]> {
+async function probeGit({ git }: WorkerContext, module: Module): Promise<HostReport[]> {
   if (git === undefined || module.readsGit !== true) return [];
   try {
     const lines = (await git.peek()).lines.filter(({ overriddenIn }) => overriddenIn === '');
@@ -122,7 +122,7 @@ interface CheckRequest {
 /** All that one round of a module's checks has found. */
 export interface CheckRound extends CheckReport {
   /** The reports from which the results were made. */
-  reports: HostAnswer[];
+  reports: HostReport[];
   unreachable: HostProblem[];
   /** The names of the unreachable hosts that are not enrolled. */
   unenrolled: string[];

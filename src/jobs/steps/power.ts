@@ -8,7 +8,7 @@ import { plannedScript } from './script-call.ts';
 import { requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
-const ASK_SECONDS = 10;
+const READ_SECONDS = 10;
 
 /** A checkpoint as stored in the log; `by` is the worker that wrote it. */
 const StoredCheckpoint = z.object({
@@ -24,11 +24,11 @@ const BootFacts = z.object({ boot: z.string().regex(/^[0-9a-f-]{36}$/), uptime: 
 interface PowerTask {
   isApproved: (change: CloudChange) => Promise<boolean>;
   timeoutMs: number;
-  /** The note of the first worker; undefined: none has begun yet. */
-  note: Readonly<Record<string, string>> | undefined;
-  /** Keeps the first note and returns it. Undefined: the change is not approved, or the work no longer runs. */
-  writeNote: (
-    note: Record<string, string>,
+  /** The checkpoint of the first worker. It is undefined if no worker has begun yet. */
+  checkpoint: Readonly<Record<string, string>> | undefined;
+  /** Keeps the first checkpoint and returns it. Returns undefined if the change is not approved, or the work no longer runs. */
+  saveCheckpoint: (
+    checkpoint: Record<string, string>,
     change: CloudChange,
   ) => Promise<Readonly<Record<string, string>> | undefined>;
 }
@@ -44,7 +44,7 @@ export async function readBoot(context: WorkerContext, work: Booting, signal: Ab
     inputs: {},
     secrets: [],
     mode: 'read',
-    timeoutSeconds: ASK_SECONDS,
+    timeoutSeconds: READ_SECONDS,
     redact: createRedact(),
     signal,
   });
@@ -74,7 +74,7 @@ export async function previewPower(
 export async function performPower(
   context: WorkerContext,
   work: PowerWork,
-  { note: written, writeNote, ...rest }: PowerTask,
+  { checkpoint: written, saveCheckpoint: save, ...rest }: PowerTask,
   signal: AbortSignal,
 ): Promise<CloudChange[]> {
   const { worker: by, unreachableMs: silentMs, store } = context;
@@ -82,7 +82,7 @@ export async function performPower(
   async function saveCheckpoint(own: PowerCheckpoint, change: CloudChange) {
     const atMs = Math.round(own.atMs);
     const written = { ...own, newestAction: `${own.newestAction}`, atMs: `${atMs}`, by };
-    const kept = readCheckpoint(await writeNote(written, change));
+    const kept = readCheckpoint(await save(written, change));
     return kept === undefined ? undefined : { checkpoint: kept, isOurs: kept.by === by && kept.atMs === atMs };
   }
   const boot = () => readBoot(context, work, signal);

@@ -5,7 +5,7 @@ import { sha256 } from '../../core/hash.ts';
 import { findImageLine, replaceImage, toList, type Contents } from '../../git/manifests.ts';
 import { GitError } from '../../git/program.ts';
 import type { ImageLine } from '../../git/reader/contract.ts';
-import { RUN_TRAILER, type Edit, type Repository, type Snapshot } from '../../git/repository.ts';
+import { RUN_TRAILER, type Edit, type Repository, type Revision } from '../../git/repository.ts';
 import { Image, nameVersion, splitImage, type Release } from '../contract/apps.ts';
 import { GIT, isRollback, LocalStepBase } from '../contract/plan.ts';
 import type { Change } from '../../jobs/run/events.ts';
@@ -45,7 +45,7 @@ function readRecord(message: string): object[] {
 }
 
 /** Returns the input GIT of release-app.sh. It has our earlier releases, and the release's manifest if KeyBuzz applies it itself. */
-export function formatGitInput(head: Snapshot, release?: Release): string {
+export function formatGitInput(head: Revision, release?: Release): string {
   const history = head.messages.flatMap(readRecord);
   if (release?.applier !== '') return JSON.stringify({ history });
   return JSON.stringify({ history, manifest: toList(head, findImageLine(head, release), release) });
@@ -58,7 +58,7 @@ export const hashFile = (head: Contents, line: ImageLine): string => sha256(repl
  * Returns the manifest's line with the image of a release. The line may name the new image or `image`. Throws GitError if the
  * file is no longer what was approved.
  */
-export function findApprovedLine(head: Snapshot, release: Release, image: string | undefined): ImageLine {
+export function findApprovedLine(head: Revision, release: Release, image: string | undefined): ImageLine {
   const line = findImageLine(head, release);
   const isSameFile =
     line.file === release.git?.file && (release.applier !== '' || hashFile(head, line) === release.git.hash);
@@ -75,10 +75,10 @@ function describePeople({ runId, person, approval, breakGlass }: RunState): stri
   return [RUN_TRAILER + runId, `Requested-by: ${person.name}`, `Approved-by: ${approvers.join(', ') || nobody}`];
 }
 
-const hasCommitOf = ({ messages }: Snapshot, { runId }: RunState): boolean =>
+const hasCommitOf = ({ messages }: Revision, { runId }: RunState): boolean =>
   messages.some((message) => message.includes(RUN_TRAILER + runId));
 
-function editForRelease(head: Snapshot, state: RunState, release: Release): Edit | undefined {
+function editForRelease(head: Revision, state: RunState, release: Release): Edit | undefined {
   // A worker that was paused must not repeat what another has committed and reverted since.
   if (hasCommitOf(head, state)) return undefined;
   const { app, container, from, to } = release;
@@ -91,7 +91,7 @@ function editForRelease(head: Snapshot, state: RunState, release: Release): Edit
   return { file: line.file, text: replaceImage(head, line, to), message };
 }
 
-function editForRevert(head: Snapshot, state: RunState, release: Release): Edit | undefined {
+function editForRevert(head: Revision, state: RunState, release: Release): Edit | undefined {
   const isCommitted = findStep(state, 'commit')?.hosts[0]?.status === 'ok';
   if (!isCommitted && !hasCommitOf(head, state)) return undefined;
   const line = findImageLine(head, release);

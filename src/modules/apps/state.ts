@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { withoutFullStop } from '../../core/text.ts';
 import type { Platform } from '../../inventory/index.ts';
 import { AppSummary, ManifestImage, Pod, readExcerpts } from '../contract/apps.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { GIT } from '../contract/plan.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type Report } from '../shared/facts.ts';
 import type { Site } from '../shared/roles.ts';
@@ -39,17 +39,17 @@ const LISTS = {
 };
 
 /** Makes one fact of each list that is complete: see `report_list` in app_status.py. */
-function joinLists(answer: HostAnswer): HostAnswer {
+function joinLists(report: HostReport): HostReport {
   const lists = Object.keys(LISTS).map((list): [string, string] => {
-    const items = Object.entries(answer.facts).flatMap(([key, item]) => (key.startsWith(`${list}.`) ? item : []));
-    return [list, answer.facts[list] === String(items.length) ? `[${items.join(',')}]` : ''];
+    const items = Object.entries(report.facts).flatMap(([key, item]) => (key.startsWith(`${list}.`) ? item : []));
+    return [list, report.facts[list] === String(items.length) ? `[${items.join(',')}]` : ''];
   });
-  return { ...answer, facts: { ...answer.facts, ...Object.fromEntries(lists) } };
+  return { ...report, facts: { ...report.facts, ...Object.fromEntries(lists) } };
 }
 
 /** The images that Git names, or else why they are unknown. */
-function readGit(answers: readonly HostAnswer[]) {
-  const { facts, reason = 'Git was not checked' } = answers.find(({ host }) => host === GIT) ?? {};
+function readGit(reports: readonly HostReport[]) {
+  const { facts, reason = 'Git was not checked' } = reports.find(({ host }) => host === GIT) ?? {};
   return { images: json(z.array(ManifestImage)).safeParse(facts?.images).data, problem: withoutFullStop(reason) };
 }
 
@@ -70,17 +70,17 @@ export interface AppFacts<Item> {
 export const toRequestKey = (via: string, { name }: App): string => `request.${via}.${name}`;
 
 /** The apps as the masters report them. */
-export function readState(site: Site<'masters' | 'workers'>, reported: readonly HostAnswer[]) {
+export function readState(site: Site<'masters' | 'workers'>, reported: readonly HostReport[]) {
   const { platform } = site;
-  const answers = reported.map(joinLists);
-  const isDeployed = answers.some(({ facts }) => (facts['own.configuration'] ?? 'none') !== 'none');
+  const reports = reported.map(joinLists);
+  const isDeployed = reports.some(({ facts }) => (facts['own.configuration'] ?? 'none') !== 'none');
   const apps = isPinned(platform) || isDeployed ? platform.apps : [];
 
   /** These facts come from the API, though their names don't say so. */
   const readFromApi = <Shape extends z.ZodRawShape>(facts: Shape) =>
     site.masters.map((host) => ({
-      ...readReport({ facts }, host, answers),
-      problem: readReport(API, host, answers).problem,
+      ...readReport({ facts }, host, reports),
+      problem: readReport(API, host, reports).problem,
     }));
 
   const readEachApp = <Item>(kind: string, item: z.ZodType<Item>): AppFacts<Item> => {
@@ -98,8 +98,8 @@ export function readState(site: Site<'masters' | 'workers'>, reported: readonly 
     clusters,
     /** The apps of all namespaces, from the first master that has listed them. */
     all: clusters.find(({ known }) => known.apps !== undefined)?.known.apps,
-    excerpts: answers.flatMap(({ facts }) => readExcerpts(facts)),
-    git: readGit(answers),
+    excerpts: reports.flatMap(({ facts }) => readExcerpts(facts)),
+    git: readGit(reports),
     /** Those of platform.yaml; none if it only has the default list, which was never deployed. */
     apps,
     workers,
@@ -107,7 +107,7 @@ export function readState(site: Site<'masters' | 'workers'>, reported: readonly 
     deployments: readEachApp('deployment', Deployment),
     endpoints: readEachApp('endpoints', Endpoints),
     configurations: readFromApi({ 'own.configuration': keys, 'own.secret': keys }),
-    requests: readReports({ facts: Object.fromEntries(requestKeys.map((key) => [key, text])) }, site.masters, answers),
+    requests: readReports({ facts: Object.fromEntries(requestKeys.map((key) => [key, text])) }, site.masters, reports),
   };
 }
 

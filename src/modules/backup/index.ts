@@ -210,7 +210,7 @@ export function createBackup(modules: readonly Module[]): Module {
     },
     checks: CHECKS,
     monitoring: { isBackground: true },
-    read: (site, answers) => readBackups(site, choose(site), answers),
+    read: (site, reports) => readBackups(site, choose(site), reports),
     checklist: [{ section: 'stateful', title: 'Backups' }],
     traces: [SETTINGS],
     operations: {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { SCHEDULES } from '../contract/backups.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { fail, type Finding } from '../shared/findings.ts';
@@ -84,13 +84,13 @@ export interface Backups {
 }
 
 /** Parses what the status scripts have reported about these sources. */
-export function readBackups(site: Site<'stores'>, sources: readonly Source[], answers: readonly HostAnswer[]): Backups {
+export function readBackups(site: Site<'stores'>, sources: readonly Source[], reports: readonly HostReport[]): Backups {
   const [store] = site.stores;
   const facts = { state: json(SourceState), unreadable: text.optional() };
-  const skipped = readReport({ key: `source.${OFF_SITE}`, facts }, store, answers).known.state?.skipped;
+  const skipped = readReport({ key: `source.${OFF_SITE}`, facts }, store, reports).known.state?.skipped;
   const readSource = ({ name, hosts, schedule, stream }: Source): SourceReport => {
     const host = name === OWN_STATE ? (hosts[0] ?? store) : store;
-    const { known, problem } = readReport({ key: `source.${name}`, facts }, host, answers);
+    const { known, problem } = readReport({ key: `source.${name}`, facts }, host, reports);
     if (known.state !== undefined)
       return {
         name,
@@ -110,9 +110,9 @@ export function readBackups(site: Site<'stores'>, sources: readonly Source[], an
     return { name, hosts, problem: problem ?? fail(`Backups of ${name} are not set up`) };
   };
   return {
-    host: readReport(HOST, store, answers),
-    orchestrators: readReports(HOST, listOrchestrators(sources), answers),
-    disks: [readReport(DISK, store, answers)],
+    host: readReport(HOST, store, reports),
+    orchestrators: readReports(HOST, listOrchestrators(sources), reports),
+    disks: [readReport(DISK, store, reports)],
     sources: sources.map(readSource),
     uncovered: listUncovered(site),
   };

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Inventory, Platform } from '../../inventory/index.ts';
-import type { HostAnswer, Vitals } from '../contract/checks.ts';
+import type { HostReport, Vitals } from '../contract/checks.ts';
 import { forecast } from '../shared/disk.ts';
 import { groups, readReport, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 
@@ -68,16 +68,16 @@ export interface Fleet {
 }
 
 /** Parses the hosts' answers for the checks. */
-export function readFleet({ hosts, platform }: Inventory, answers: readonly HostAnswer[]): Fleet {
+export function readFleet({ hosts, platform }: Inventory, reports: readonly HostReport[]): Fleet {
   const settings = (key: 'sshd' | 'sysctl') => ({
     key,
     facts: Object.fromEntries(Object.keys(platform.hosts[key]).map((name) => [name, text])),
   });
   return {
     hosts: hosts.map((host) => ({
-      ...readReport(HOST, host, answers),
-      sshd: readReport(settings('sshd'), host, answers).facts,
-      sysctl: readReport(settings('sysctl'), host, answers).facts,
+      ...readReport(HOST, host, reports),
+      sshd: readReport(settings('sshd'), host, reports).facts,
+      sysctl: readReport(settings('sysctl'), host, reports).facts,
     })),
     platform,
   };

@@ -48,9 +48,9 @@ function asAdopted(module: Module): Module {
     isAdopted: true,
     requires: [],
     operations: adoptedOperations(module),
-    assess: (inventory, answers) =>
+    assess: (inventory, reports) =>
       module
-        .assess(inventory, answers)
+        .assess(inventory, reports)
         .map((result) =>
           isPassing(result.answer) || isHealth(result.check) || result.isOutage
             ? result

@@ -1,12 +1,13 @@
 import * as z from 'zod';
 import { AppSummary } from './apps.ts';
 
-const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
-export const Answer = z.enum(ANSWERS);
-export type Answer = z.infer<typeof Answer>;
+const CHECK_STATUSES = ['pass', 'warn', 'fail', 'unknown'] as const;
+/** The status of a check. A result has it in the field `answer`, because the run log and `--json` use that name. */
+export const CheckStatus = z.enum(CHECK_STATUSES);
+export type CheckStatus = z.infer<typeof CheckStatus>;
 
 /** A check passes with a warning, too. */
-export const isPassing = (answer: Answer): boolean => answer === 'pass' || answer === 'warn';
+export const isPassing = (answer: CheckStatus): boolean => answer === 'pass' || answer === 'warn';
 
 /** The check of each module with a primary. While it passes, its value is the primary's host. */
 export const ONE_PRIMARY = 'one-primary';
@@ -103,7 +104,7 @@ export const BackupOverview = z.object({
     z.object({
       name: z.string(),
       /** The worst answer of its checks, and what that one has found and advises. */
-      answer: Answer,
+      answer: CheckStatus,
       problem: z.string(),
       /** How much would be lost if its hosts were lost now; left out: everything, or it is unknown. */
       lossSeconds: z.number().optional(),
@@ -161,7 +162,7 @@ export type Explanation = z.infer<typeof Explanation>;
 /** The answer to one check, for the cluster as a whole; `text` names hosts where it matters. */
 export const CheckResult = z.object({
   check: z.string(),
-  answer: Answer,
+  answer: CheckStatus,
   value: z.string(),
   text: z.string(),
   ...Explanation.shape,
@@ -202,8 +203,8 @@ export function pickExplanation(explanation: Explanation): Explanation {
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
-/** One host's answer to a status script, or why there is none. */
-export interface HostAnswer {
+/** What a status script has reported on one host, or why there is no report. */
+export interface HostReport {
   host: string;
   outcome: 'ok' | 'failed' | 'unknown';
   /** `::fact` lines. */
@@ -218,7 +219,7 @@ export interface HostAnswer {
 export interface CheckReport {
   results: CheckResult[];
   /** Only a host that responds, but doesn't let us log in, has a `fix`. */
-  hosts: (Pick<HostAnswer, 'host' | 'outcome' | 'reason'> & { fix?: string | undefined })[];
+  hosts: (Pick<HostReport, 'host' | 'outcome' | 'reason'> & { fix?: string | undefined })[];
 }
 
 /** IDs of the checks that must pass before this. */

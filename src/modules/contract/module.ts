@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { ConfigError } from '../../core/errors.ts';
 import type { Host, Inventory, Platform, Selector } from '../../inventory/index.ts';
 import type { BackupSource } from './backups.ts';
-import type { CheckResult, CheckSpec, HostAnswer, NamedRepair, CheckReport } from './checks.ts';
+import type { CheckResult, CheckSpec, HostReport, NamedRepair, CheckReport } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
 import type { HostWork, Step, Inputs } from './plan.ts';
 
@@ -237,7 +237,7 @@ export interface Module {
   /** Its resources at Hetzner. The worker compares them with the current state; `assess` gets that as host `hetzner`. */
   cloud?(inventory: Inventory): DesiredCloud;
   /** Returns exactly one result per check, in the order of `checks`; `unknown` when hosts didn't answer. */
-  assess(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[];
+  assess(inventory: Inventory, reports: readonly HostReport[]): CheckResult[];
   /**
    * Judges the preview of a script, and throws RefusedError if the change would harm the module. The worker calls the guard
    * of every module, because the plan of one module can disturb the nodes of another. `module` is this module.
@@ -255,7 +255,7 @@ export interface Module {
    */
   chooseRepair?: (
     inventory: Inventory,
-    answers: readonly HostAnswer[],
+    reports: readonly HostReport[],
     wanted: NamedRepair | string,
   ) => (NamedRepair & { refusal?: Refusal }) | undefined;
 }

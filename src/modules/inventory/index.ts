@@ -39,6 +39,6 @@ export function createInventory(modules: readonly ModuleRoles[]): Module {
         timeoutSeconds: 20,
       },
     ],
-    read: (site, answers) => readFleet(site, answers, modules),
+    read: (site, reports) => readFleet(site, reports, modules),
   });
 }

@@ -1,5 +1,5 @@
 import type { Inventory } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import type { Module } from '../contract/module.ts';
 import { readReports, text, type ReportOn } from '../shared/facts.ts';
 
@@ -27,8 +27,8 @@ export interface Fleet {
 /** Parses the hosts' answers for the checks. */
 export function readFleet(
   inventory: Inventory,
-  answers: readonly HostAnswer[],
+  reports: readonly HostReport[],
   modules: readonly ModuleRoles[],
 ): Fleet {
-  return { hosts: readReports(HOST, inventory.hosts, answers), inventory, modules };
+  return { hosts: readReports(HOST, inventory.hosts, reports), inventory, modules };
 }

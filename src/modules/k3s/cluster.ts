@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { DISK } from '../shared/disk.ts';
 import { flag, groups, readReports, text, wholeNumber } from '../shared/facts.ts';
 import type { Site } from '../shared/roles.ts';
@@ -65,21 +65,21 @@ const MASTER = {
 const WORKER = { facts: { kubelet: text, 'ingress.http': text, 'ingress.health': text, 'ingress.tls': text } };
 
 /** The cluster as its hosts report it. */
-export function readCluster(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]) {
-  const masters = readReports(MASTER, site.servers, answers);
+export function readCluster(site: Site<'servers' | 'workers'>, reports: readonly HostReport[]) {
+  const masters = readReports(MASTER, site.servers, reports);
   const distributions = masters.map(({ known }) => known.distribution);
   const isKubeadm = distributions.includes('kubeadm') && !distributions.includes('k3s');
   const isOurs = masters.some(({ known }) => known.config === 'ours');
   return {
     masters,
-    workers: readReports(WORKER, site.workers, answers),
-    apis: readReports(API, site.servers, answers),
+    workers: readReports(WORKER, site.workers, reports),
+    apis: readReports(API, site.servers, reports),
     /** None if K3s has another datastore. */
     etcds:
       masters.some(({ known }) => known.datastore === 'other') && !isOurs
         ? []
-        : readReports(ETCD, site.servers, answers),
-    disks: readReports(DISK, [...site.servers, ...site.workers], answers),
+        : readReports(ETCD, site.servers, reports),
+    disks: readReports(DISK, [...site.servers, ...site.workers], reports),
     isKubeadm,
     /** Someone else set it up, so it has none of what `deploy k3s` adds. */
     isForeign: isKubeadm || (distributions.includes('k3s') && !isOurs),

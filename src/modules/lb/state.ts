@@ -1,5 +1,5 @@
 import { select, type Inventory } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { HETZNER, type DesiredRecord } from '../contract/cloud.ts';
 import { listDnsRecords } from '../shared/dns-records.ts';
 import { readReport, text } from '../shared/facts.ts';
@@ -9,7 +9,7 @@ import { hostsInDns, listBalancers, listTargetPorts } from './balancers.ts';
 
 /** What Hetzner's API and the orchestrator report. */
 export interface Balancers {
-  hetzner: Pick<HostAnswer, 'checks' | 'reason'>;
+  hetzner: Pick<HostReport, 'checks' | 'reason'>;
   /** Why the orchestrator could not be checked. */
   problem: Finding | undefined;
   /**
@@ -22,13 +22,13 @@ export interface Balancers {
 }
 
 /** Combines the answers of Hetzner's API and the orchestrator. */
-export function readBalancers(inventory: Inventory, answers: readonly HostAnswer[]): Balancers {
+export function readBalancers(inventory: Inventory, reports: readonly HostReport[]): Balancers {
   const orchestrator = findProbeHost('lb', inventory);
   const readFact = (key: string, name: string) =>
-    readReport({ key, facts: { [name]: text } }, orchestrator, answers).known[name];
+    readReport({ key, facts: { [name]: text } }, orchestrator, reports).known[name];
   return {
-    hetzner: answers.findLast(({ host }) => host === HETZNER) ?? { checks: [], reason: '' },
-    problem: readReport({ facts: {} }, orchestrator, answers).problem,
+    hetzner: reports.findLast(({ host }) => host === HETZNER) ?? { checks: [], reason: '' },
+    problem: readReport({ facts: {} }, orchestrator, reports).problem,
     ports: listBalancers(inventory.platform).flatMap(({ name, services, isPublic, targets }) =>
       services.map((service) => ({
         name,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { NETWORK, type NetworkReport } from '../shared/network.ts';
@@ -93,13 +93,13 @@ export interface Cluster {
 }
 
 /** Combines the hosts' answers. */
-export function readCluster({ servers }: Site<'servers'>, answers: readonly HostAnswer[]): Cluster {
+export function readCluster({ servers }: Site<'servers'>, reports: readonly HostReport[]): Cluster {
   return {
-    nodes: readReports(MARIADB, servers, answers).map((node) =>
+    nodes: readReports(MARIADB, servers, reports).map((node) =>
       isFull(node.known.error) ? { ...node, problem: noFreeConnection(node.host, node.known.holders) } : node,
     ),
-    startups: readReports(STARTUP, servers, answers),
-    networks: readReports(NETWORK, servers, answers),
-    disks: readReports(DISK, servers, answers),
+    startups: readReports(STARTUP, servers, reports),
+    networks: readReports(NETWORK, servers, reports),
+    disks: readReports(DISK, servers, reports),
   };
 }

@@ -52,7 +52,7 @@ export const mariadb = defineCluster({
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 60 }],
   checks: CHECKS,
-  read: (site, answers) => withDanger(readCluster(site, answers)),
+  read: (site, reports) => withDanger(readCluster(site, reports)),
   service: {
     facts: [
       { label: 'Nodes', check: 'ready', counts: 'ready' },

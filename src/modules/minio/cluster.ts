@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { DISK } from '../shared/disk.ts';
 import { nodeHost, s3Host } from '../shared/dns-records.ts';
 import { flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
@@ -59,11 +59,11 @@ const ENTRY_FAULTS = new Map([
 ]);
 
 /** All nodes share the endpoint, so it isn't a service that has stopped on one of them. */
-function readEntries({ servers, platform }: Site<'servers'>, answers: readonly HostAnswer[]) {
+function readEntries({ servers, platform }: Site<'servers'>, reports: readonly HostReport[]) {
   const program = s3Host(platform);
   return servers.map((host) => {
-    const report = readReport({ program, key: 'entry', facts: { unsigned: text } }, host, answers);
-    const fault = ENTRY_FAULTS.get(readReport({ facts: { entry: text } }, host, answers).known.entry ?? '');
+    const report = readReport({ program, key: 'entry', facts: { unsigned: text } }, host, reports);
+    const fault = ENTRY_FAULTS.get(readReport({ facts: { entry: text } }, host, reports).known.entry ?? '');
     return fault === undefined ? report : { ...report, problem: fail(`${program} ${fault} ${host.name}`) };
   });
 }
@@ -74,14 +74,14 @@ function requireJoined(server: Server): Server {
 }
 
 /** A node that can't tell how it sees the cluster, as it waits for a silent one, is not at fault. */
-function requireLogin(server: Server, answers: readonly HostAnswer[]): Server {
-  const { problem } = readReport(ADMIN_API, server.host, answers);
+function requireLogin(server: Server, reports: readonly HostReport[]): Server {
+  const { problem } = readReport(ADMIN_API, server.host, reports);
   return { ...server, problem: server.problem ?? (problem?.answer === 'unknown' ? problem : undefined) };
 }
 
 /** The cluster as its nodes report it. */
-export function readCluster(site: Site<'servers'>, answers: readonly HostAnswer[]) {
-  const servers = readReports(MINIO, site.servers, answers);
+export function readCluster(site: Site<'servers'>, reports: readonly HostReport[]) {
+  const servers = readReports(MINIO, site.servers, reports);
   const joined = servers.map(requireJoined);
   const names = [...site.servers.map((host) => nodeHost(host, site.platform)), s3Host(site.platform)];
   const addresses = Object.fromEntries(names.map((name) => [`dns.${name}`, text]));
@@ -91,15 +91,15 @@ export function readCluster(site: Site<'servers'>, answers: readonly HostAnswer[
     /** The same, for checks that need them to have joined the others. */
     joined,
     /** The same, for checks that also need their view of the cluster. */
-    views: joined.map((server) => requireLogin(server, answers)),
+    views: joined.map((server) => requireLogin(server, reports)),
     /** Every node in every view. */
     peers: servers.flatMap(({ known }) => known.servers ?? []),
     /** A heal covers all nodes, and is recorded on the one that ran it. */
     isHealed: servers.some(({ known }) => known.healed),
-    entries: readEntries(site, answers),
-    resolvers: readReports({ facts: addresses }, site.servers, answers),
-    networks: readReports(NETWORK, site.servers, answers),
-    disks: readReports(DRIVES, site.servers, answers),
+    entries: readEntries(site, reports),
+    resolvers: readReports({ facts: addresses }, site.servers, reports),
+    networks: readReports(NETWORK, site.servers, reports),
+    disks: readReports(DRIVES, site.servers, reports),
   };
 }
 

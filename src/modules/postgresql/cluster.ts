@@ -1,7 +1,7 @@
 import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { matchesHost, type Host } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { NETWORK, type NetworkReport } from '../shared/network.ts';
@@ -174,19 +174,19 @@ export interface Cluster extends Replicated<Server> {
 }
 
 /** Combines the hosts' answers. */
-export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]): Cluster {
   const readRoutes = (key: Endpoint, program: string) =>
-    readReports({ program, key, facts: ROUTE, explain: explainRoute }, site.proxies, answers);
+    readReports({ program, key, facts: ROUTE, explain: explainRoute }, site.proxies, reports);
   return {
-    ...findPrimary('PostgreSQL', readReports(POSTGRESQL, site.servers, answers), {
+    ...findPrimary('PostgreSQL', readReports(POSTGRESQL, site.servers, reports), {
       isPrimary: ({ known: { recovery } }) => (recovery === undefined ? undefined : !recovery),
     }),
-    patronis: readReports(PATRONI, site.servers, answers),
-    setups: readReports(SETUP, site.servers, answers),
-    rafts: readReports(RAFT, site.servers, answers),
-    etcds: readReports(ETCD, site.servers, answers),
-    disks: readReports(DISK, site.servers, answers),
-    networks: readReports(NETWORK, site.servers, answers),
+    patronis: readReports(PATRONI, site.servers, reports),
+    setups: readReports(SETUP, site.servers, reports),
+    rafts: readReports(RAFT, site.servers, reports),
+    etcds: readReports(ETCD, site.servers, reports),
+    disks: readReports(DISK, site.servers, reports),
+    networks: readReports(NETWORK, site.servers, reports),
     routes: {
       write: readRoutes('write', 'HAProxy'),
       read: readRoutes('read', 'HAProxy'),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Host } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, quote, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, type Finding } from '../shared/findings.ts';
@@ -91,28 +91,28 @@ export function listOnline(backends: readonly Backend[], hostgroup: string | und
   return backends.filter(({ group, status }) => group === hostgroup && status === 'ONLINE').map(({ host }) => host);
 }
 
-function readAdmin(host: Host, answers: readonly HostAnswer[]): Admin {
-  const report = readReport(ADMIN, host, answers);
+function readAdmin(host: Host, reports: readonly HostReport[]): Admin {
+  const report = readReport(ADMIN, host, reports);
   const hostgroups = findHostgroups(report);
   const admin = { ...report, hostgroups, writers: listOnline(report.known.servers ?? [], hostgroups?.writers) };
-  const isEntryStopped = readReport(CONNECTIONS, host, answers).known.entry === 'stopped';
+  const isEntryStopped = readReport(CONNECTIONS, host, reports).known.entry === 'stopped';
   if (report.problem?.stopped === undefined || !isEntryStopped) return admin;
   // Applications can't connect either, so ProxySQL as a whole is stopped.
   return { ...admin, problem: { ...report.problem, stopped: { service: ENTRY.program, host: host.name } } };
 }
 
 /** Combines the hosts' answers. */
-export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]): Cluster {
   const { proxies, servers, platform } = site;
-  const admins = proxies.map((host) => readAdmin(host, answers));
+  const admins = proxies.map((host) => readAdmin(host, reports));
   const writers = [...new Set(admins.flatMap((admin) => admin.writers))];
   const isSpread = admins.every(({ hostgroups }) => hostgroups?.max === undefined);
   const isAgreed = writers.length === 1 && admins.every((admin) => admin.writers.length === 1);
   return {
     admins,
-    entries: readReports(ENTRY, proxies, answers),
-    connections: readReports(CONNECTIONS, proxies, answers),
-    disks: readReports(DISK, proxies, answers),
+    entries: readReports(ENTRY, proxies, reports),
+    connections: readReports(CONNECTIONS, proxies, reports),
+    disks: readReports(DISK, proxies, reports),
     nodes: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
     targets: isAgreed || isSpread ? writers : [],
     balancerAddress: platform.loadBalancers.mariadb.address,

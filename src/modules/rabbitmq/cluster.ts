@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { listNames } from '../../core/text.ts';
 import type { Host } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, fail, unknown, type Finding } from '../shared/findings.ts';
@@ -110,9 +110,9 @@ export interface Cluster {
   disks: DiskReport[];
 }
 
-function readServer(host: Host, answers: readonly HostAnswer[]): Server {
-  const server = readReport(SERVER, host, answers);
-  const { label, problem } = readReport(BROKER, host, answers);
+function readServer(host: Host, reports: readonly HostReport[]): Server {
+  const server = readReport(SERVER, host, reports);
+  const { label, problem } = readReport(BROKER, host, reports);
   // A node that accepts clients is running, even when its management API is closed.
   const isOnlyApiClosed = server.known.broker === 'stopped' && server.known.amqp === true;
   return { ...server, problem: isOnlyApiClosed ? fail(`${label} refuses the health check`) : problem };
@@ -210,19 +210,19 @@ function findProblemBehind({ label, known }: Haproxy, login: string | undefined)
   }
 }
 
-function readProxy(host: Host, answers: readonly HostAnswer[]): Haproxy {
-  const proxy = readReport(HAPROXY, host, answers);
-  const login = readReport(LOGIN, host, answers).known.entry;
+function readProxy(host: Host, reports: readonly HostReport[]): Haproxy {
+  const proxy = readReport(HAPROXY, host, reports);
+  const login = readReport(LOGIN, host, reports).known.entry;
   return { ...proxy, problem: findProblemBehind(proxy, login) ?? proxy.problem };
 }
 
 /** Combines the hosts' answers. */
 export function readCluster(
   { servers, proxies }: Site<'servers' | 'proxies'>,
-  answers: readonly HostAnswer[],
+  reports: readonly HostReport[],
 ): Cluster {
-  const nodes = servers.map((host) => readServer(host, answers));
-  const entries = proxies.map((host) => readProxy(host, answers));
+  const nodes = servers.map((host) => readServer(host, reports));
+  const entries = proxies.map((host) => readProxy(host, reports));
   return {
     servers: nodes.map((node) => ({
       ...node,
@@ -235,6 +235,6 @@ export function readCluster(
         node.problem,
     })),
     proxies: entries,
-    disks: readReports(DISK, servers, answers),
+    disks: readReports(DISK, servers, reports),
   };
 }

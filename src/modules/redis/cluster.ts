@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { matchesHost, type Host } from '../../inventory/index.ts';
-import type { HostAnswer, StoppedService } from '../contract/checks.ts';
+import type { HostReport, StoppedService } from '../contract/checks.ts';
 import { matchNodes } from '../shared/checks.ts';
 import { DISK, findUnwritable, type DiskReport } from '../shared/disk.ts';
 import {
@@ -281,17 +281,17 @@ function withDanger<One extends Server | Sentinel>(report: One, found: Danger | 
 }
 
 /** Combines the hosts' answers. */
-export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]): Cluster {
   const nodes = {
     servers: site.servers.map((host) => ({
-      ...readReport(REDIS, host, answers),
-      disk: readReport(DISK, host, answers),
+      ...readReport(REDIS, host, reports),
+      disk: readReport(DISK, host, reports),
     })),
-    sentinels: readReports(SENTINEL, site.servers, answers),
+    sentinels: readReports(SENTINEL, site.servers, reports),
   };
   const servers = nodes.servers.map((one) => withDanger(one, { danger: findDanger(one, nodes) }));
   const sentinels = nodes.sentinels.map((one) => withDanger(one, findSentinelDanger(one, nodes)));
-  const proxies = readReports(PROXY, site.proxies, answers);
+  const proxies = readReports(PROXY, site.proxies, reports);
   const roles = findPrimary('Redis', servers, {
     isPrimary: ({ known: { role } }) => role && role === 'master',
     // A Redis that hangs serves no client, whatever its role.
@@ -303,8 +303,8 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     missingPrimary: roles.missingPrimary.map((finding) => (roles.primaries.length > 1 ? { ...finding, fix } : finding)),
     sentinels,
     proxies,
-    networks: readReports(NETWORK, site.servers, answers),
-    updaters: proxies.map((proxy) => ({ ...readReport(UPDATER, proxy.host, answers), proxy })),
+    networks: readReports(NETWORK, site.servers, reports),
+    updaters: proxies.map((proxy) => ({ ...readReport(UPDATER, proxy.host, reports), proxy })),
   };
 }
 

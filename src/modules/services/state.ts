@@ -1,5 +1,5 @@
 import type { Host, Inventory } from '../../inventory/index.ts';
-import { HostService, type HostAnswer } from '../contract/checks.ts';
+import { HostService, type HostReport } from '../contract/checks.ts';
 import { portsIn } from '../contract/services.ts';
 import { readReport, wholeNumber, type ReportOn } from '../shared/facts.ts';
 
@@ -37,7 +37,7 @@ function parseService(host: Host, line: string): HostService | undefined {
   }).data;
 }
 
-function listServices(host: Host, facts: HostAnswer['facts']): HostService[] {
+function listServices(host: Host, facts: HostReport['facts']): HostService[] {
   const detached = facts.detached?.split(' ') ?? [];
   return Object.entries(facts)
     .filter(([name]) => name.startsWith('service.'))
@@ -46,12 +46,12 @@ function listServices(host: Host, facts: HostAnswer['facts']): HostService[] {
     .sort((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Parses the hosts' answers for the checks. */
-export function readFleet({ hosts, platform }: Inventory, answers: readonly HostAnswer[]): Fleet {
+/** Parses the hosts' reports for the checks. */
+export function readFleet({ hosts, platform }: Inventory, reports: readonly HostReport[]): Fleet {
   return {
     hosts: hosts.map((host) => {
-      const report = readReport(HOST, host, answers);
-      const facts = answers.findLast((answer) => answer.host === host.name)?.facts ?? {};
+      const report = readReport(HOST, host, reports);
+      const facts = reports.findLast((answer) => answer.host === host.name)?.facts ?? {};
       const listed = listServices(host, facts);
       const urls = (platform.urls[host.name] ?? []).map((url, at) => ({ ...url, result: facts[`url.${at}`] }));
       return { ...report, urls, services: listed.length === report.known.services ? listed : undefined };

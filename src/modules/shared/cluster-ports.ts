@@ -1,6 +1,6 @@
 import { listNames, withoutFullStop } from '../../core/text.ts';
 import { findOrchestrator, select, type Host, type Inventory } from '../../inventory/index.ts';
-import type { CheckResult, CheckSpec, HostAnswer } from '../contract/checks.ts';
+import type { CheckResult, CheckSpec, HostReport } from '../contract/checks.ts';
 import type { Probe, Roles } from '../contract/module.ts';
 import { readReport, text } from './facts.ts';
 import { attempt, toCheckResult, warn, type Finding } from './findings.ts';
@@ -67,14 +67,14 @@ function describeOpen(outsider: Host, open: ReadonlyMap<string, string[]>): Find
  * The result of the check `cluster-ports`. It is a warning at worst, also when the ports could not be tried: an open port
  * or a lost orchestrator is no reason to refuse a failover.
  */
-export function assessClusterPorts(roles: Roles, inventory: Inventory, answers: readonly HostAnswer[]): CheckResult {
+export function assessClusterPorts(roles: Roles, inventory: Inventory, reports: readonly HostReport[]): CheckResult {
   const { targets, outsider } = planAttempts(roles, inventory);
   if (outsider === undefined) {
     const findings = warn('The cluster ports were not tried: the inventory has no host outside the cluster');
     return toCheckResult(CLUSTER_PORTS, { findings, value: 'unknown' });
   }
   const shape = Object.fromEntries(targets.map(({ host }) => [host.privateIp, TRIED]));
-  const { facts } = readReport({ key: 'open', facts: shape }, outsider, answers);
+  const { facts } = readReport({ key: 'open', facts: shape }, outsider, reports);
   const open = new Map<string, string[]>();
   const untried = targets.flatMap(({ host: { name, privateIp } }) =>
     attempt(() => {
@@ -84,7 +84,7 @@ export function assessClusterPorts(roles: Roles, inventory: Inventory, answers: 
         return undefined;
       }
       // A node that is down looks like a node with a firewall, so the node's own status has to tell them apart.
-      const own = answers.findLast(({ host }) => host === name);
+      const own = reports.findLast(({ host }) => host === name);
       return own?.outcome === 'unknown' ? warn(withoutFullStop(own.reason)) : undefined;
     }),
   );

@@ -1,6 +1,6 @@
 import { select, type Host, type Inventory } from '../../inventory/index.ts';
 import { importsCredentials } from '../contract/adopted.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
 import { type Inputs, type Step, BOT_ITSELF } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
@@ -41,7 +41,7 @@ export interface Definition<R extends string, State>
   /** The scripts that report to `read`. */
   status: (site: Site<R>) => HostScript[];
   /** Parses their facts for the checks. */
-  read: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => State;
+  read: (site: Site<NoInfer<R>>, reports: readonly HostReport[]) => State;
   checks: readonly Check<State>[];
   /** By command: `deploy`, `deploy --prune`. */
   operations?: Readonly<Record<string, Tasks<R>>>;
@@ -103,10 +103,10 @@ function withClusterPorts(module: Module): Module {
     ...module,
     checks: [...module.checks, CLUSTER_PORTS],
     outsideProbes: (inventory) => listClusterPortProbes(roles, inventory),
-    assess(inventory, answers) {
+    assess(inventory, reports) {
       const outsiders = listClusterPortProbes(roles, inventory).map(({ host }) => host);
-      const own = answers.filter(({ host }) => !outsiders.includes(host));
-      return [...module.assess(inventory, own), assessClusterPorts(roles, inventory, answers)];
+      const own = reports.filter(({ host }) => !outsiders.includes(host));
+      return [...module.assess(inventory, own), assessClusterPorts(roles, inventory, reports)];
     },
   };
 }
@@ -157,16 +157,16 @@ export function defineModule<State, R extends string = never>(definition: Defini
         return work.map((share) => ({ ...share, script, timeoutSeconds, ...(redactsAll && { redactsAll }) }));
       });
     },
-    assess(inventory, answers) {
-      const state = read(siteIn(inventory), answers);
-      const isPartial = answers.some(({ outcome }) => outcome === 'unknown');
+    assess(inventory, reports) {
+      const state = read(siteIn(inventory), reports);
+      const isPartial = reports.some(({ outcome }) => outcome === 'unknown');
       return runChecks(state)
         .map((result) => withSafeRepair(repairs, state, result))
         .map((result) => (isPartial && result.answer === 'fail' ? { ...result, isPartial } : result));
     },
-    chooseRepair(inventory, answers, wanted) {
+    chooseRepair(inventory, reports, wanted) {
       const site = siteIn(inventory);
-      const state = read(site, answers);
+      const state = read(site, reports);
       return chooseRepair(repairs, { site, state, results: runChecks(state) }, wanted);
     },
   };

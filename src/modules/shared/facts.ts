@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { withoutFullStop } from '../../core/text.ts';
 import type { Host } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostReport } from '../contract/checks.ts';
 import { cause, fail, MissingFact, unknown, type Finding } from './findings.ts';
 
 export const text = z.string();
@@ -65,10 +65,10 @@ export interface Report<Facts> {
 /** The report about a subject: `ReportOn<typeof SENTINEL>`. */
 export type ReportOn<Of extends Subject<z.ZodRawShape>> = Report<z.output<z.ZodObject<Of['facts']>>>;
 
-function findHostProblem({ name }: Host, answer: HostAnswer | undefined): Finding | undefined {
-  if (answer === undefined) return unknown(`${name} was not checked`);
-  if (answer.outcome === 'ok') return undefined;
-  return unknown(withoutFullStop(answer.reason) || `The check of ${name} failed`);
+function findHostProblem({ name }: Host, report: HostReport | undefined): Finding | undefined {
+  if (report === undefined) return unknown(`${name} was not checked`);
+  if (report.outcome === 'ok') return undefined;
+  return unknown(withoutFullStop(report.reason) || `The check of ${name} failed`);
 }
 
 function findProgramProblem(program: string, { name }: Host, state: string | undefined): Finding | undefined {
@@ -106,7 +106,7 @@ export function quote(error: string): string {
 function explainProgram(
   { program, key = '', explain }: Subject<z.ZodRawShape>,
   host: Host,
-  lines: HostAnswer['facts'],
+  lines: HostReport['facts'],
 ): Finding | undefined {
   if (program === undefined) return undefined;
   const [state, error] = [lines[key], lines[`${key}.error`]];
@@ -124,13 +124,13 @@ function explainProgram(
 export function readReport<Shape extends z.ZodRawShape>(
   subject: Subject<Shape>,
   host: Host,
-  answers: readonly HostAnswer[],
+  reports: readonly HostReport[],
 ): ReportOn<Subject<Shape>> {
   const { program, key } = subject;
-  const answer = answers.findLast((candidate) => candidate.host === host.name);
-  const lines = answer?.outcome === 'ok' ? answer.facts : {};
+  const report = reports.findLast((candidate) => candidate.host === host.name);
+  const lines = report?.outcome === 'ok' ? report.facts : {};
   const label = program === undefined ? host.name : `${program} on ${host.name}`;
-  const hostProblem = findHostProblem(host, answer);
+  const hostProblem = findHostProblem(host, report);
   const state = lines[key ?? ''];
   const problem = hostProblem ?? explainProgram(subject, host, lines);
 
@@ -153,7 +153,7 @@ export function readReport<Shape extends z.ZodRawShape>(
 export function readReports<Shape extends z.ZodRawShape>(
   subject: Subject<Shape>,
   hosts: readonly Host[],
-  answers: readonly HostAnswer[],
+  reports: readonly HostReport[],
 ): ReportOn<Subject<Shape>>[] {
-  return hosts.map((host) => readReport(subject, host, answers));
+  return hosts.map((host) => readReport(subject, host, reports));
 }

@@ -1,7 +1,7 @@
 import {
   pickExplanation,
   toValue,
-  type Answer,
+  type CheckStatus,
   type CheckResult,
   type Count,
   type NamedRepair,
@@ -10,7 +10,7 @@ import {
 
 /** Something that keeps a check from passing. */
 export interface Finding {
-  answer: Exclude<Answer, 'pass'>;
+  answer: Exclude<CheckStatus, 'pass'>;
   /** A sentence without a full stop. */
   text: string;
   /** The service that doesn't run or respond. */

@@ -1,11 +1,11 @@
 import type { z } from 'zod';
-import { pickExplanation, type Answer, type Explanation } from '../../modules/contract/checks.ts';
+import { pickExplanation, type CheckStatus, type Explanation } from '../../modules/contract/checks.ts';
 import type { Severity, CheckState } from './state.ts';
 
 /** The result of one check. */
 export interface Observation extends Explanation {
   key: string;
-  answer: z.infer<typeof Answer>;
+  answer: z.infer<typeof CheckStatus>;
   value: string;
   text: string;
   severity: Severity;

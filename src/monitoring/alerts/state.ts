@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { Answer, Explanation } from '../../modules/contract/checks.ts';
+import { CheckStatus, Explanation } from '../../modules/contract/checks.ts';
 import { Person } from '../../jobs/run/events.ts';
 
 /** Unreachable hosts, whichever module probed them. */
@@ -28,7 +28,7 @@ export type Severity = z.infer<typeof Severity>;
 
 /** The state of one check of a subject: a check of a module, a host, an alert of Alertmanager. */
 const CheckState = z.object({
-  answer: Answer,
+  answer: CheckStatus,
   value: z.string(),
   text: z.string(),
   ...Explanation.shape,
@@ -48,7 +48,7 @@ export type CheckState = z.infer<typeof CheckState>;
 
 /** A check as part of an alert. */
 const AlertCheck = z.object({
-  answer: Answer,
+  answer: CheckStatus,
   value: z.string(),
   text: z.string(),
   ...Explanation.shape,

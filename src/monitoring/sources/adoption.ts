@@ -1,7 +1,7 @@
 import { listNames } from '../../core/text.ts';
 import { select, type Inventory } from '../../inventory/index.ts';
 import { readAdopted } from '../../jobs/store/adopted.ts';
-import type { HostAnswer } from '../../modules/contract/checks.ts';
+import type { HostReport } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { portsIn } from '../../modules/contract/services.ts';
 import { CHECK_RULE } from '../alerts/alarm-rules.ts';
@@ -9,7 +9,7 @@ import { failure } from '../alerts/source.ts';
 import type { MonitorSource } from './round.ts';
 
 /** The hosts on which `adopt` has recorded a service of the module. */
-function listRecords({ roles = {}, adoption }: Module, inventory: Inventory, reports: readonly HostAnswer[]): string[] {
+function listRecords({ roles = {}, adoption }: Module, inventory: Inventory, reports: readonly HostReport[]): string[] {
   return Object.entries(roles).flatMap(([role, { hosts }]) => {
     const ports = portsIn(adoption?.ports[role]?.join());
     const names = select(inventory, hosts).map(({ name }) => name);

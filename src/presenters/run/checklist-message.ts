@@ -1,10 +1,10 @@
-import type { Answer } from '../../modules/contract/checks.ts';
+import type { CheckStatus } from '../../modules/contract/checks.ts';
 import { blockedSentence, NOT_DEPLOYED, type Checklist } from './checklist.ts';
 import { paragraph, type Message } from '../message/message.ts';
 import { bold, mark, say, type Mark, type Text } from '../message/rich-text.ts';
 
 /** The sign of a check's result. */
-export const ANSWER_MARKS: Readonly<Record<Answer, Mark>> = {
+export const ANSWER_MARKS: Readonly<Record<CheckStatus, Mark>> = {
   fail: 'failed',
   unknown: 'unknown',
   warn: 'degraded',

@@ -1,6 +1,6 @@
 import { worstStatus } from '../../jobs/run/results.ts';
 import type { RunState, StepState } from '../../jobs/run/state.ts';
-import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
+import { isPassing, type CheckStatus, type CheckResult } from '../../modules/contract/checks.ts';
 import { CHECKLIST_SECTIONS, type ChecklistLine as ModuleLine, type Module } from '../../modules/contract/module.ts';
 import { count, listNames } from '../../core/text.ts';
 import { listDependents } from '../../modules/contract/order.ts';
@@ -12,7 +12,7 @@ import { assessHealth } from './health.ts';
 export interface ChecklistLine {
   section: string;
   title: string;
-  answer: Answer;
+  answer: CheckStatus;
   /** What was found, and where. */
   evidence: string;
   /** When the result was found, in ISO 8601. It is missing if nothing was checked. */
@@ -40,7 +40,7 @@ export interface Checklist {
 export const NOT_DEPLOYED = 'not deployed yet';
 
 interface Finding {
-  answer: Answer;
+  answer: CheckStatus;
   evidence: string;
   at?: string | undefined;
 }

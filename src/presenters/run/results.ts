@@ -2,7 +2,7 @@ import { count } from '../../core/text.ts';
 import { findLeftOut } from '../../jobs/run/next-action.ts';
 import { worstStatus, measured, newestChecks, plannedSteps } from '../../jobs/run/results.ts';
 import type { RunSteps } from '../../jobs/run/state.ts';
-import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
+import { isPassing, type CheckStatus, type CheckResult } from '../../modules/contract/checks.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import type { RunView } from './view.ts';
 
@@ -19,7 +19,7 @@ export function describePassed(results: readonly CheckResult[]): string {
 }
 
 /** The run's verdict: the worst status in its checklist, or else among its results. */
-export function worstOfRun(state: RunView): Answer {
+export function worstOfRun(state: RunView): CheckStatus {
   const checklist = state.presenter.checklist?.(state);
   if (checklist !== undefined) return worstStatus(checklist.lines.map(({ answer }) => answer));
   return worstStatus([...measured(state.steps), ...newestOfRun(state)].map(({ answer }) => answer));

@@ -3,7 +3,7 @@ import { HostError } from '../../core/errors.ts';
 import { safeText } from '../../core/text.ts';
 import type { ScriptEnd } from '../connection/exec-script.ts';
 import { channelRefused, connectionLost, timedOut } from '../connection/host-errors.ts';
-import { endingOfExit, endingOfSignal, endingOfTimeout, endingUnknown, type Ending } from '../protocol/result.ts';
+import { endingOfExit, endingOfSignal, endingOfTimeout, endingUnknown, type ScriptEnding } from '../protocol/result.ts';
 import type { SshTarget } from '../protocol/target.ts';
 
 /** Far more bytes than any disk holds, and still exact as a JavaScript number. */
@@ -16,7 +16,7 @@ const Count = z
 const Word = z.string().regex(/^[A-Za-z0-9+-]{1,40}$/);
 
 /** The answer line of follow.sh. `service`, `code`, `status`: systemd's SERVICE_RESULT, EXIT_CODE, EXIT_STATUS. */
-export const FollowAnswer = z.object({
+export const FollowReply = z.object({
   state: z.enum(['absent', 'unsafe', 'prepared', 'running', 'done', 'lost', 'rebooted', 'unknown']),
   size: Count,
   offset: Count,
@@ -27,17 +27,17 @@ export const FollowAnswer = z.object({
   /** `systemctl is-system-running` when the unit ended; `stopping` means that the host was shutting down. */
   system: Word,
 });
-export type FollowAnswer = z.infer<typeof FollowAnswer>;
+export type FollowReply = z.infer<typeof FollowReply>;
 
 /** Undefined if the words are not a valid answer. */
-export function parseFollowAnswer(words: readonly string[]): FollowAnswer | undefined {
+export function parseFollowReply(words: readonly string[]): FollowReply | undefined {
   const [state, size, offset, length, service, code, status, system] = words;
-  const parsed = FollowAnswer.safeParse({ state, size, offset, length, service, code, status, system });
+  const parsed = FollowReply.safeParse({ state, size, offset, length, service, code, status, system });
   return parsed.success && words.length === 8 ? parsed.data : undefined;
 }
 
 /** How the work ended. Only a successful service with exit code 0 is `ok`. */
-export function endingOfAnswer(answer: FollowAnswer, target: SshTarget): Ending | 'running' {
+export function endingOfReply(answer: FollowReply, target: SshTarget): ScriptEnding | 'running' {
   switch (answer.state) {
     case 'running':
       return 'running';
@@ -68,7 +68,7 @@ export function endingOfAnswer(answer: FollowAnswer, target: SshTarget): Ending 
   }
 }
 
-function endingOfResult(answer: FollowAnswer, target: SshTarget): Ending {
+function endingOfResult(answer: FollowReply, target: SshTarget): ScriptEnding {
   const { service, code, status, system } = answer;
   if (service === 'refused') {
     return failed('KEYBUZZ_WORK_NOT_STARTED', `The step was not started on ${target.host}.`, 'Resume to start it.');
@@ -85,11 +85,11 @@ function endingOfResult(answer: FollowAnswer, target: SshTarget): Ending {
   );
 }
 
-function failed(code: string, reason: string, fix: string): Ending {
+function failed(code: string, reason: string, fix: string): ScriptEnding {
   return { outcome: 'failed', exitCode: null, code, reason, fix };
 }
 
-function rebooted(target: SshTarget): Ending {
+function rebooted(target: SshTarget): ScriptEnding {
   return endingUnknown({
     code: 'KEYBUZZ_HOST_REBOOTED',
     message: `${target.host} rebooted during the step.`,

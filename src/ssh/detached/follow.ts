@@ -4,10 +4,10 @@ import type { Redact } from '../../core/secret.ts';
 import type { SshPool } from '../connection/pool.ts';
 import type { ProtocolLine } from '../protocol/lines.ts';
 import { createOutputReader, OUTPUT_BYTES_MAX, type OutputReader } from '../protocol/output.ts';
-import { ABORTED, endingUnknown, toScriptResult, type Ending, type ScriptResult } from '../protocol/result.ts';
+import { ABORTED, endingUnknown, toScriptResult, type ScriptEnding, type ScriptResult } from '../protocol/result.ts';
 import type { RunKey, SshTarget } from '../protocol/target.ts';
 import { runControlScript } from './control-script.ts';
-import { errorOfEnd, endingOfAnswer, parseFollowAnswer, type FollowAnswer } from './exit-status.ts';
+import { errorOfEnd, endingOfReply, parseFollowReply, type FollowReply } from './exit-status.ts';
 
 export interface FollowRequest {
   key: RunKey;
@@ -59,7 +59,7 @@ interface FollowContext {
   readOffset: ReadOffset;
 }
 
-async function followToEnd(pool: SshPool, target: SshTarget, context: FollowContext): Promise<Ending> {
+async function followToEnd(pool: SshPool, target: SshTarget, context: FollowContext): Promise<ScriptEnding> {
   const { request, readOffset } = context;
   const options = { signal: request.signal };
   let lastAnswerAt = performance.now();
@@ -79,7 +79,7 @@ async function followToEnd(pool: SshPool, target: SshTarget, context: FollowCont
     lastAnswerAt = performance.now();
     backoffMs = BACKOFF_FIRST_MS;
     if (!readOffset.isAtEnd(answer)) continue;
-    const ending = endingOfAnswer(answer, target);
+    const ending = endingOfReply(answer, target);
     if (ending === 'running') {
       unconfirmedState = '';
     } else if (answer.state === 'done' || unconfirmedState === answer.state) {
@@ -96,7 +96,7 @@ async function poll(
   pool: SshPool,
   target: SshTarget,
   { request, readOffset }: FollowContext,
-): Promise<FollowAnswer | KeybuzzError> {
+): Promise<FollowReply | KeybuzzError> {
   request.signal?.throwIfAborted();
   const args = [readOffset.offset, readOffset.bytesMax, POLL_SECONDS, readOffset.tailBytes].map(String);
   try {
@@ -111,7 +111,7 @@ async function poll(
     };
     const reply = await runControlScript(pool, target, controlRequest);
     request.signal?.throwIfAborted();
-    const answer = parseFollowAnswer(reply.words ?? []);
+    const answer = parseFollowReply(reply.words ?? []);
     if (!answer || !readOffset.take(answer, reply.rest)) return errorOfEnd(reply.end, target);
     if (answer.state === 'unknown') return systemdFailed(target);
     return answer;
@@ -132,7 +132,7 @@ function systemdFailed(target: SshTarget): HostError {
   });
 }
 
-function unreachable({ message, fix }: KeybuzzError): Ending {
+function unreachable({ message, fix }: KeybuzzError): ScriptEnding {
   return endingUnknown({ code: 'KEYBUZZ_HOST_UNREACHABLE', message, fix });
 }
 
@@ -148,9 +148,9 @@ interface ReadOffset {
   /** 0: fetch everything. Otherwise skip a backlog except for its end. */
   readonly tailBytes: number;
   /** Passes fetched bytes to the reader. False if some are missing because the connection broke. */
-  take(answer: FollowAnswer, bytes: Buffer): boolean;
+  take(answer: FollowReply, bytes: Buffer): boolean;
   /** True if everything printed before this answer has been read. */
-  isAtEnd(answer: FollowAnswer): boolean;
+  isAtEnd(answer: FollowReply): boolean;
 }
 
 function createReadOffset(reader: OutputReader, outputBytesMax: number): ReadOffset {

@@ -1,7 +1,7 @@
 import type { ReadOutput } from './output.ts';
 
 /** How a script ended. `unknown`: it may have succeeded, failed or still be running. */
-export interface Ending {
+export interface ScriptEnding {
   outcome: 'ok' | 'failed' | 'unknown';
   /** Null if it never started, was killed, or the outcome is unknown. */
   exitCode: number | null;
@@ -14,7 +14,7 @@ export interface Ending {
 }
 
 /** Result of one script on one host. */
-export interface ScriptResult extends Ending, ReadOutput {}
+export interface ScriptResult extends ScriptEnding, ReadOutput {}
 
 /** Exit codes with a fixed meaning. */
 const EXITS: Record<number, { code: string; because: string; fix: string }> = {
@@ -42,10 +42,10 @@ const EXITS: Record<number, { code: string; because: string; fix: string }> = {
 
 const FAILED = { code: 'KEYBUZZ_SCRIPT_FAILED', because: '', fix: 'See its output for the cause, then try again.' };
 
-const OK: Ending = { outcome: 'ok', exitCode: 0, code: '', reason: '', fix: '' };
+const OK: ScriptEnding = { outcome: 'ok', exitCode: 0, code: '', reason: '', fix: '' };
 
 /** What an exit code means in the script protocol. */
-export function endingOfExit(exitCode: number, host: string): Ending {
+export function endingOfExit(exitCode: number, host: string): ScriptEnding {
   if (exitCode === 0) return OK;
   const { code, because, fix } = EXITS[exitCode] ?? FAILED;
   const reason = `The script on ${host} failed${because} (exit ${exitCode}).`;
@@ -53,7 +53,7 @@ export function endingOfExit(exitCode: number, host: string): Ending {
 }
 
 /** The ending of a script that was killed. */
-export function endingOfSignal(signal: string, host: string): Ending {
+export function endingOfSignal(signal: string, host: string): ScriptEnding {
   return {
     outcome: 'failed',
     exitCode: null,
@@ -64,25 +64,25 @@ export function endingOfSignal(signal: string, host: string): Ending {
 }
 
 /** The ending of a script that its host stopped at the time limit. */
-export function endingOfTimeout(seconds: number | undefined, host: string): Ending {
+export function endingOfTimeout(seconds: number | undefined, host: string): ScriptEnding {
   const limit = seconds === undefined ? '' : ` after ${seconds} s`;
   return { ...endingOfExit(124, host), reason: `The script on ${host} timed out${limit}.` };
 }
 
 /** An unknown outcome, explained by this error. */
-export function endingUnknown(why: { code: string; message: string; fix: string }): Ending {
+export function endingUnknown(why: { code: string; message: string; fix: string }): ScriptEnding {
   return { outcome: 'unknown', exitCode: null, code: why.code, reason: why.message, fix: why.fix };
 }
 
 /** The caller's signal was aborted. */
-export const ABORTED: Ending = endingUnknown({
+export const ABORTED: ScriptEnding = endingUnknown({
   code: 'KEYBUZZ_SSH_ABORTED',
   message: 'KeyBuzz stopped waiting for the script.',
   fix: 'Try again.',
 });
 
 /** Combines ending and output. The facts `reason` and `fix` of a failed script override those of its exit code. */
-export function toScriptResult(ending: Ending, output: ReadOutput): ScriptResult {
+export function toScriptResult(ending: ScriptEnding, output: ReadOutput): ScriptResult {
   const result = { ...ending, ...output };
   if (ending.outcome !== 'failed') return result;
   const facts = output.lines.filter((line) => line.kind === 'fact');

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterEach, describe, expect, it } from '@jest/globals';
 import { validateId, openApiSession } from '../../../src/hetzner/client.ts';
 import type { Boot, CloudChange, PowerCheckpoint } from '../../../src/hetzner/index.ts';
-import { ServerAnswer } from '../../../src/hetzner/schemas.ts';
+import { ServerResponse } from '../../../src/hetzner/schemas.ts';
 import type { PowerOffWork, PowerWork, ProjectWork } from '../../../src/modules/contract/cloud.ts';
 import { pauseProcess } from '../../helpers/process-pause.ts';
 import { desiredCloud, buildReconcileWork, startProject, type TestProject } from '../../hetzner/project.ts';
@@ -82,7 +82,7 @@ describe('after a pause of the process during a request, there is one more attem
     project = await startProject();
     const asked = loseFirst('GET', '/servers');
     const api = openApiSession({ ...project.settings, apiTimeoutMs: LIMIT_MS }, { rateLimit: undefined }, NEVER);
-    expect((await api.list('/servers', 'servers', ServerAnswer)).length).toBeGreaterThan(0);
+    expect((await api.list('/servers', 'servers', ServerResponse)).length).toBeGreaterThan(0);
     expect(asked()).toBeGreaterThan(1);
   });
 

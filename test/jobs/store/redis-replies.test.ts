@@ -7,11 +7,11 @@ import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { explainError } from '../../../src/core/errors.ts';
 import { openQueues } from '../../../src/jobs/store/queues.ts';
 import {
-  withRedisErrors,
   isRedisFailure,
   openBlockingRedis,
   openRedis,
   requireReplicas,
+  withRedisErrors,
 } from '../../../src/jobs/store/redis.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
@@ -25,7 +25,7 @@ function connect(url: string, open = openRedis): Redis {
   return redis;
 }
 
-const settle = (command: Promise<unknown>) => withRedisErrors(command).catch(explainError);
+const settle = (command: Promise<unknown>) => command.catch(explainError);
 
 beforeEach(async () => {
   server = await startRedis();
@@ -52,7 +52,7 @@ describe('an error reply of Redis', () => {
     const outcomes = [
       await settle(admin.set('a', 1)),
       await settle(admin.eval("redis.call('SET', KEYS[1], 1)", 1, 'a')),
-      await settle(admin.multi().set('a', 1).exec()),
+      await settle(withRedisErrors(admin.multi().set('a', 1).exec())),
       await settle(queues.persistInteraction({ key: 'a', userId: 'U1', teamId: 'T1', channel: '', text: 'help' })),
     ];
     await queues.close();
@@ -83,7 +83,7 @@ describe('an error reply of Redis', () => {
   });
 
   it('is otherwise quoted without arguments, and is not blamed on a host', async () => {
-    const error = await withRedisErrors(admin.call('nothing', 'hunter2')).catch((thrown: unknown) => thrown);
+    const error = await admin.call('nothing', 'hunter2').catch((thrown: unknown) => thrown);
     expect(explainError(error)).toMatch(/^KeyBuzz's Redis reported an error: ERR unknown command .nothing.\. Fix that/);
     expect(isRedisFailure(error)).toBe(true);
   });

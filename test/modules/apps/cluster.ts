@@ -3,8 +3,8 @@ import { createApps } from '../../../src/modules/apps/index.ts';
 import { SECRET_KEYS } from '../../../src/modules/apps/constants.ts';
 import { backEnds } from '../../../src/modules/apps/manifests.ts';
 import type { AppSummary, Pod } from '../../../src/modules/contract/apps.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
+import { faultyAnswers, silentReports, type Fault } from '../answers.ts';
 import { buildInventory as clusterInventory, MASTERS, WORKERS } from '../k3s/cluster.ts';
 
 const DIGEST = 'b'.repeat(64);
@@ -45,7 +45,7 @@ export function appFact(own: Partial<AppSummary> = {}): Record<string, string> {
 }
 
 /** Each master's answer when the applications are healthy. */
-export function healthy(platform = DEFAULT_PLATFORM): HostAnswer[] {
+export function healthy(platform = DEFAULT_PLATFORM): HostReport[] {
   const balancers = platform.loadBalancers.public.map(({ name }) => name);
   const requests = [...Object.keys(WORKERS), ...balancers].flatMap((via) =>
     platform.apps.map(({ name }): [string, string] => [`request.${via}.${name}`, '200']),
@@ -72,24 +72,24 @@ export function healthy(platform = DEFAULT_PLATFORM): HostAnswer[] {
 }
 
 /** The healthy answers with the same changed facts from every master. */
-export function everywhere(facts: Record<string, string>): HostAnswer[] {
+export function everywhere(facts: Record<string, string>): HostReport[] {
   return withFaults(...Object.keys(MASTERS).map((host): Fault => [host, facts]));
 }
 
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
-export function withSilence(...hosts: string[]): HostAnswer[] {
-  return silentAnswers(healthy(), hosts);
+export function withSilence(...hosts: string[]): HostReport[] {
+  return silentReports(healthy(), hosts);
 }
 
-export function assessAnswers(answers: HostAnswer[], inventory = buildInventory()): CheckResult[] {
+export function assessAnswers(answers: HostReport[], inventory = buildInventory()): CheckResult[] {
   return createApps([]).assess(inventory, answers);
 }
 
 /** What does not pass, as `check: answer`, in the order of the checks. */
-export function notPassing(answers: HostAnswer[], inventory = buildInventory()): string[] {
+export function notPassing(answers: HostReport[], inventory = buildInventory()): string[] {
   return assessAnswers(answers, inventory)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { loadInventory, type Inventory } from '../../../src/inventory/index.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 
 export const inventory: Inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
 
@@ -39,7 +39,7 @@ export const HEALTHY: Readonly<Record<string, string>> = {
 };
 
 /** Answers of all 52 hosts; undefined removes a fact. */
-export function answersWith(changes: Record<string, Record<string, string | undefined>> = {}): HostAnswer[] {
+export function answersWith(changes: Record<string, Record<string, string | undefined>> = {}): HostReport[] {
   return inventory.hosts.map(({ name }) => {
     const facts: Record<string, string> = {};
     for (const [key, value] of Object.entries({ ...HEALTHY, ...changes[name] })) {
@@ -49,9 +49,9 @@ export function answersWith(changes: Record<string, Record<string, string | unde
   });
 }
 
-export const assess = (answers: readonly HostAnswer[]): CheckResult[] => createBase([]).assess(inventory, answers);
+export const assess = (answers: readonly HostReport[]): CheckResult[] => createBase([]).assess(inventory, answers);
 
 /** What does not pass, as `check: answer`. */
-export function notPassing(answers: readonly HostAnswer[]): string[] {
+export function notPassing(answers: readonly HostReport[]): string[] {
   return assess(answers).flatMap(({ check, answer }) => (answer === 'pass' ? [] : [`${check}: ${answer}`]));
 }

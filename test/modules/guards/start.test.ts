@@ -1,26 +1,26 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Inventory } from '../../../src/inventory/index.ts';
 import { guardReboot, guardStart } from '../../../src/modules/shared/guards/start.ts';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import type { Module, Inspector } from '../../../src/modules/contract/module.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { stub } from '../../helpers/stub.ts';
-import { silentAnswers } from '../answers.ts';
+import { silentReports } from '../answers.ts';
 import * as mariadbCluster from '../mariadb/cluster.ts';
 import * as rabbitmqCluster from '../rabbitmq/cluster.ts';
 import * as redisCluster from '../redis/cluster.ts';
 
 type Fault = Parameters<typeof redisCluster.withFaults>[number];
 
-function answerWith(inventory: Inventory, hosts: HostAnswer[]): Inspector {
+function answerWith(inventory: Inventory, hosts: HostReport[]): Inspector {
   const unmounted = hosts.filter(({ facts }) => 'disk.unmounted' in facts).map((one) => one.host);
   const runChecks = (module: Module) => Promise.resolve({ results: module.assess(inventory, hosts), hosts, unmounted });
   return stub<Inspector>({ inventory, runChecks });
 }
 
-function guard(module: Module, inventory: Inventory, host: string, hosts: HostAnswer[]): Promise<void> {
+function guard(module: Module, inventory: Inventory, host: string, hosts: HostReport[]): Promise<void> {
   return guardReboot(module, host, answerWith(inventory, hosts));
 }
 
@@ -70,7 +70,7 @@ describe('the reboot of a stopped Redis node', () => {
         'redis-03',
         { 'redis.master_last_io_seconds_ago': seconds },
       ]);
-      return guard(redis, redisCluster.buildInventory(), 'redis-02', silentAnswers(answers, ['redis-01']));
+      return guard(redis, redisCluster.buildInventory(), 'redis-02', silentReports(answers, ['redis-01']));
     }
 
     it('is refused, although a replica still reports its link as up', async () => {
@@ -131,7 +131,7 @@ describe('the reboot of a stopped Redis node', () => {
   });
 
   it('is refused for an empty node while the others are unreachable', async () => {
-    const answers = silentAnswers(redisCluster.withFaults(stop('redis-01', '0')), ['redis-02', 'redis-03']);
+    const answers = silentReports(redisCluster.withFaults(stop('redis-01', '0')), ['redis-02', 'redis-03']);
     await expect(guard(redis, redisCluster.buildInventory(), 'redis-01', answers)).rejects.toThrow('could overwrite');
   });
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { loadInventory, type Host, type Inventory } from '../../../src/inventory/index.ts';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { createInventory } from '../../../src/modules/inventory/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
@@ -10,7 +10,7 @@ const whole = loadInventory(join(import.meta.dirname, '../../../inventory/server
 
 const module = createInventory(MODULES);
 
-const buildAnswers = (inventory: Inventory): HostAnswer[] =>
+const buildAnswers = (inventory: Inventory): HostReport[] =>
   inventory.hosts.map(({ name, privateIp }) => ({
     host: name,
     outcome: 'ok',
@@ -33,7 +33,7 @@ function withHost(name: string, change: Partial<Host> | undefined): Inventory {
 }
 
 /** The fleet's answers with one host's facts changed. */
-function withFacts(name: string, facts: Record<string, string>): HostAnswer[] {
+function withFacts(name: string, facts: Record<string, string>): HostReport[] {
   return buildAnswers(whole).map((one) => (one.host === name ? { ...one, facts: { ...one.facts, ...facts } } : one));
 }
 

@@ -1,7 +1,7 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
-import { faultyAnswers, silentAnswers, type Fault, keepOwnResults } from '../answers.ts';
+import { faultyAnswers, silentReports, type Fault, keepOwnResults } from '../answers.ts';
 
 export const MASTERS = {
   'k8s-master-01': '10.0.0.100',
@@ -84,8 +84,8 @@ export function workloadsText(own: Record<string, [ready: number, wanted: number
 }
 
 /** The answers of a healthy cluster. */
-export function healthy(): HostAnswer[] {
-  const master = (host: string): HostAnswer => ({
+export function healthy(): HostReport[] {
+  const master = (host: string): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -106,7 +106,7 @@ export function healthy(): HostAnswer[] {
       'snapshot.hours': '2',
     },
   });
-  const worker = (host: string): HostAnswer => ({
+  const worker = (host: string): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -117,21 +117,21 @@ export function healthy(): HostAnswer[] {
 }
 
 /** The healthy answers with other facts; `''` removes a fact. */
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
 /** The healthy answers, with these hosts unreachable. */
-export function withSilence(...hosts: string[]): HostAnswer[] {
-  return silentAnswers(healthy(), hosts);
+export function withSilence(...hosts: string[]): HostReport[] {
+  return silentReports(healthy(), hosts);
 }
 
-export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+export function assessAnswers(answers: HostReport[]): CheckResult[] {
   return keepOwnResults(k3s.assess(buildInventory(), answers));
 }
 
 /** The checks that don't pass, as `check: answer`. */
-export function notPassing(answers: HostAnswer[]): string[] {
+export function notPassing(answers: HostReport[]): string[] {
   return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { loadInventory, parsePlatform } from '../../../src/inventory/index.ts';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import { HETZNER } from '../../../src/modules/contract/cloud.ts';
 import { listDesiredBalancers, hostsInDns } from '../../../src/modules/lb/balancers.ts';
 import { CHECKS } from '../../../src/modules/lb/checks.ts';
@@ -11,7 +11,7 @@ import { describeVerdict } from '../verdict.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
 
-const cloud = (dns: Partial<HostAnswer['checks'][number]> = {}): HostAnswer => ({
+const cloud = (dns: Partial<HostReport['checks'][number]> = {}): HostReport => ({
   host: HETZNER,
   outcome: 'ok',
   facts: {},
@@ -21,7 +21,7 @@ const cloud = (dns: Partial<HostAnswer['checks'][number]> = {}): HostAnswer => (
   }),
 });
 
-function orchestrator(changed: Record<string, string> = {}): HostAnswer {
+function orchestrator(changed: Record<string, string> = {}): HostReport {
   const ports = listDesiredBalancers(inventory).flatMap(({ name, services }) =>
     services.map(({ listenPort }) => [`request.${name}.${listenPort}`, 'answers']),
   );
@@ -33,7 +33,7 @@ function orchestrator(changed: Record<string, string> = {}): HostAnswer {
   return { host: 'install-01', outcome: 'ok', facts, checks: [], reason: '' };
 }
 
-const findResult = (id: string, ...answers: HostAnswer[]) => {
+const findResult = (id: string, ...answers: HostReport[]) => {
   const found = lb.assess(inventory, answers).find(({ check }) => check === id);
   return `${found?.answer ?? ''}: ${found?.text ?? ''}`;
 };
@@ -66,7 +66,7 @@ describe('the checks of lb', () => {
   );
 
   it('are unknown when the orchestrator or Hetzner does not answer', () => {
-    const silent: HostAnswer = { ...orchestrator(), outcome: 'unknown', facts: {}, reason: 'No route to install-01.' };
+    const silent: HostReport = { ...orchestrator(), outcome: 'unknown', facts: {}, reason: 'No route to install-01.' };
     expect(findResult('requests', silent, cloud())).toBe('unknown: No route to install-01');
     expect(
       findResult('healthy', orchestrator(), { ...cloud(), outcome: 'unknown', checks: [], reason: 'no token' }),

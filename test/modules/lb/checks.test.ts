@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe } from '@jest/globals';
 import { Secret } from '../../../src/core/secret.ts';
 import { openHetzner } from '../../../src/hetzner/index.ts';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import { HETZNER, type DesiredBalancer } from '../../../src/modules/contract/cloud.ts';
 import { lb } from '../../../src/modules/lb/index.ts';
 import { describeFaults } from '../../fleet/injected.ts';
@@ -35,7 +35,7 @@ describe('which check notices which fault in the project', () => {
     return at.outcomes.get(`${name}.${port}`) ?? (isServed ? 'answers' : 'silent');
   }
 
-  function orchestrator(): HostAnswer {
+  function orchestrator(): HostReport {
     const ports = desiredCloud.balancers.flatMap((balancer) =>
       balancer.services.map(({ listenPort: port }) => [
         `request.${balancer.name}.${port}`,
@@ -50,7 +50,7 @@ describe('which check notices which fault in the project', () => {
     return { host: 'install-01', outcome: 'ok', facts, checks: [], reason: '' };
   }
 
-  async function hetzner(): Promise<HostAnswer> {
+  async function hetzner(): Promise<HostReport> {
     const client = openHetzner({ ...project.settings, token: new Secret('HCLOUD_TOKEN', at.token) });
     const common = { host: HETZNER, facts: {} };
     try {

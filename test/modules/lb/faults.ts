@@ -1,5 +1,5 @@
 import type { Balancer, HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
-import type { Answer } from '../../../src/modules/contract/checks.ts';
+import type { CheckStatus } from '../../../src/modules/contract/checks.ts';
 import type { InjectedFault, FaultTable } from '../../fleet/injected.ts';
 
 /** The project, and what else a fault may change. */
@@ -29,7 +29,7 @@ function altered<T extends object>(find: () => T, change: (before: T) => Partial
 const SUMMARIES = ['lb-internal', 'lb-mariadb', 'lb-public'];
 const OF_BALANCERS = ['settings', 'services', 'targets', 'address', 'public', 'healthy'];
 
-const answered = (checks: readonly string[], answer: Answer) =>
+const answered = (checks: readonly string[], answer: CheckStatus) =>
   Object.fromEntries(checks.map((check) => [check, answer]));
 
 function fault(title: string, turns: InjectedFault['turns'], injection: Injection): InjectedFault {

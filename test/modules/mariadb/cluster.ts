@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
-import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
+import { type Fault, faultyAnswers, silentReports, keepOwnResults } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
@@ -19,8 +19,8 @@ export function buildInventory(change?: HostChange): Inventory {
 }
 
 /** The answers of a healthy cluster, recorded from three hosts with MariaDB 11.8.9 and Galera 26.4.23. */
-export function healthy(): HostAnswer[] {
-  return Object.keys(SERVERS).map((host): HostAnswer => ({
+export function healthy(): HostReport[] {
+  return Object.keys(SERVERS).map((host): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -66,18 +66,18 @@ export function healthy(): HostAnswer[] {
 }
 
 /** The healthy answers with other facts; `''` removes a fact. */
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
 /** The healthy answers, with these hosts unreachable. */
-export function withSilence(...hosts: string[]): HostAnswer[] {
-  return silentAnswers(healthy(), hosts);
+export function withSilence(...hosts: string[]): HostReport[] {
+  return silentReports(healthy(), hosts);
 }
 
 /** Stopped nodes. Each position is `none` or the last write's number; a trailing `*` means `safe_to_bootstrap`. */
-export function stopped(...positions: string[]): HostAnswer[] {
-  return Object.keys(SERVERS).map((host, index): HostAnswer => {
+export function stopped(...positions: string[]): HostReport[] {
+  return Object.keys(SERVERS).map((host, index): HostReport => {
     const text = positions[index] ?? '';
     const seqno = text.replace('*', '');
     const position = /^-?\d+$/.test(seqno) ? `${UUID}:${seqno}` : seqno;
@@ -97,12 +97,12 @@ export function stopped(...positions: string[]): HostAnswer[] {
   });
 }
 
-export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+export function assessAnswers(answers: HostReport[]): CheckResult[] {
   return keepOwnResults(mariadb.assess(buildInventory(), answers));
 }
 
 /** The checks that don't pass, as `check: answer`. */
-export function notPassing(answers: HostAnswer[]): string[] {
+export function notPassing(answers: HostReport[]): string[] {
   return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);

@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals';
-import type { HostAnswer, NamedRepair } from '../../../src/modules/contract/checks.ts';
+import type { HostReport, NamedRepair } from '../../../src/modules/contract/checks.ts';
 import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { assessHealth } from '../../../src/presenters/run/health.ts';
-import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
+import { faultyAnswers, silentReports, type Fault } from '../answers.ts';
 import { assessAnswers, buildInventory, healthy, SERVERS, stopped, UUID, withFaults } from './cluster.ts';
 
-const findRefusal = (answers: HostAnswer[], repair: NamedRepair) =>
+const findRefusal = (answers: HostReport[], repair: NamedRepair) =>
   mariadb.chooseRepair?.(buildInventory(), answers, repair)?.refusal?.reason;
-const findCommand = (answers: HostAnswer[]) => findRemedy(mariadb, assessAnswers(answers)).command;
+const findCommand = (answers: HostReport[]) => findRemedy(mariadb, assessAnswers(answers)).command;
 const everywhere = (facts: Fault[1]) => withFaults(...Object.keys(SERVERS).map((host): Fault => [host, facts]));
 
 describe('starting the cluster after all nodes went down', () => {
@@ -21,7 +21,7 @@ describe('starting the cluster after all nodes went down', () => {
 
   it.each([
     ['The cluster is running on maria-02', down({ mariadb: 'answers', 'mariadb.wsrep_cluster_status': 'Primary' })],
-    ["maria-02 can't be checked", silentAnswers(down(), ['maria-02'])],
+    ["maria-02 can't be checked", silentReports(down(), ['maria-02'])],
     ['maria-02 did not report whether it has quorum', down({ mariadb: 'silent' })],
     ['maria-02 has an unfinished restore', down({ 'mariadb.position': 'restoring' })],
     ['maria-02 is receiving a full copy', down({ 'mariadb.position': 'copying' })],
@@ -67,7 +67,7 @@ describe('rebuilding a node', () => {
 });
 
 describe('nodes that refuse writes', () => {
-  const findState = (answers: HostAnswer[]) =>
+  const findState = (answers: HostReport[]) =>
     assessHealth(mariadb, { results: assessAnswers(answers), unreachable: [] }).state;
 
   it.each<Fault[1]>([

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import { healthy, notPassing, assessAnswers, seen, withFaults, withSilence } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 import type { Fault } from '../answers.ts';
 
 const HOSTS = ['minio-01', 'minio-02', 'minio-03'];
 
-const findResult = (answers: HostAnswer[], check: string) =>
+const findResult = (answers: HostReport[], check: string) =>
   assessAnswers(answers).find((result) => result.check === check);
 
 describe('the checks of minio', () => {

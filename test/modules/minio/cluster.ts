@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
-import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { type Fault, faultyAnswers, silentReports } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 /** As in the real inventory, the addresses are not in the order of the names. */
@@ -40,9 +40,9 @@ export function seen(change: Record<string, Record<string, string>> = {}): strin
 }
 
 /** The answers of a healthy cluster, as three hosts gave them. */
-export function healthy(): HostAnswer[] {
+export function healthy(): HostReport[] {
   const names = Object.entries(SERVERS).map(([name, address]): [string, string] => [`dns.${name}.keybuzz.io`, address]);
-  return Object.keys(SERVERS).map((host): HostAnswer => ({
+  return Object.keys(SERVERS).map((host): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -69,21 +69,21 @@ export function healthy(): HostAnswer[] {
 }
 
 /** The healthy answers with other facts; `''` removes a fact. */
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
 /** The healthy answers, with these hosts unreachable. */
-export function withSilence(...hosts: string[]): HostAnswer[] {
-  return silentAnswers(healthy(), hosts);
+export function withSilence(...hosts: string[]): HostReport[] {
+  return silentReports(healthy(), hosts);
 }
 
-export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+export function assessAnswers(answers: HostReport[]): CheckResult[] {
   return minio.assess(buildInventory(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`, without the permanent end-of-life warning. */
-export function notPassing(answers: HostAnswer[]): string[] {
+export function notPassing(answers: HostReport[]): string[] {
   return assessAnswers(answers)
     .map(({ check, answer }) => `${check}: ${answer}`)
     .filter((line) => !line.endsWith(': pass') && line !== 'end-of-life: warn');

@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
-import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
+import { type Fault, faultyAnswers, silentReports, keepOwnResults } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
@@ -43,8 +43,8 @@ export function patroniJson(name: string, more: Record<string, unknown> = {}): s
  * The answers of a healthy cluster whose primary is db-master-01, recorded from three hosts with PostgreSQL 17 and
  * Patroni 4.0.7.
  */
-export function healthy(): HostAnswer[] {
-  const server = (host: string, own: Record<string, string>): HostAnswer => ({
+export function healthy(): HostReport[] {
+  const server = (host: string, own: Record<string, string>): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -78,7 +78,7 @@ export function healthy(): HostAnswer[] {
     },
   });
   const replica = { 'postgresql.recovery': 't', 'postgresql.synchronous': 'f' };
-  const proxy = (host: string): HostAnswer => ({
+  const proxy = (host: string): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -113,23 +113,23 @@ export function healthy(): HostAnswer[] {
 }
 
 /** The healthy answers with these faults; a fact set to `''` is missing. */
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
 /** The healthy answers, with these hosts unreachable. */
-export function withSilence(...hosts: string[]): HostAnswer[] {
-  return silentAnswers(healthy(), hosts);
+export function withSilence(...hosts: string[]): HostReport[] {
+  return silentReports(healthy(), hosts);
 }
 
 /** Results that don't pass, as `check: answer` in the order of the checks, without the constant warning about RAFT. */
-export function notPassing(answers: HostAnswer[]): string[] {
+export function notPassing(answers: HostReport[]): string[] {
   return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`)
     .filter((line) => line !== 'dcs-supported: warn');
 }
 
-export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+export function assessAnswers(answers: HostReport[]): CheckResult[] {
   return keepOwnResults(postgresql.assess(buildInventory(), answers));
 }

@@ -1,5 +1,5 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { type Fault, faultyAnswers } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
@@ -26,8 +26,8 @@ export function serversWith(writer: string, offline: readonly string[] = []): st
 }
 
 /** The answers of healthy proxies behind a load balancer, with 10.0.0.170 as writer. */
-export function healthy(): HostAnswer[] {
-  return Object.keys(PROXIES).map((host): HostAnswer => ({
+export function healthy(): HostReport[] {
+  return Object.keys(PROXIES).map((host): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -53,16 +53,16 @@ export function healthy(): HostAnswer[] {
 }
 
 /** The healthy answers with other facts; `''` removes a fact. */
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
-export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+export function assessAnswers(answers: HostReport[]): CheckResult[] {
   return proxysql.assess(buildInventory(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`. */
-export function notPassing(answers: HostAnswer[]): string[] {
+export function notPassing(answers: HostReport[]): string[] {
   return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);

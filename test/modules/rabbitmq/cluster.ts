@@ -1,7 +1,7 @@
 import type { Inventory } from '../../../src/inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
-import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
+import { type Fault, faultyAnswers, silentReports, keepOwnResults } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'queue-03': '10.0.0.128' };
@@ -33,8 +33,8 @@ export function backlogJson(queues: Record<string, { name: string; messages: num
 }
 
 /** The answers of a healthy cluster. */
-export function healthy(): HostAnswer[] {
-  const server = (host: string): HostAnswer => ({
+export function healthy(): HostReport[] {
+  const server = (host: string): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -60,7 +60,7 @@ export function healthy(): HostAnswer[] {
       'queues.leaders': 'host=queue-01,leads=2 host=queue-02,leads=1 host=queue-03,leads=1',
     },
   });
-  const proxy = (host: string): HostAnswer => ({
+  const proxy = (host: string): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -71,22 +71,22 @@ export function healthy(): HostAnswer[] {
 }
 
 /** The healthy answers with these faults; a fact set to `''` is missing. */
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
 /** The healthy answers, with these hosts unreachable. */
-export function withSilence(...hosts: string[]): HostAnswer[] {
-  return silentAnswers(healthy(), hosts);
+export function withSilence(...hosts: string[]): HostReport[] {
+  return silentReports(healthy(), hosts);
 }
 
 /** Results that don't pass, as `check: answer` in the order of the checks. */
-export function notPassing(answers: HostAnswer[]): string[] {
+export function notPassing(answers: HostReport[]): string[] {
   return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }
 
-export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+export function assessAnswers(answers: HostReport[]): CheckResult[] {
   return keepOwnResults(rabbitmq.assess(buildInventory(), answers));
 }

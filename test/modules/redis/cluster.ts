@@ -1,7 +1,7 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { type Fault, faultyAnswers, silentAnswers, keepOwnResults } from '../answers.ts';
+import { type Fault, faultyAnswers, silentReports, keepOwnResults } from '../answers.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
 const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -44,8 +44,8 @@ export function peersSeenBy(host: string, primary = 'redis-01'): string {
 }
 
 /** The answers of a healthy cluster whose primary is redis-01, recorded from three hosts with Redis 8.0.2. */
-export function healthy(): HostAnswer[] {
-  const server = (host: string, redis: Record<string, string>): HostAnswer => ({
+export function healthy(): HostReport[] {
+  const server = (host: string, redis: Record<string, string>): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -87,7 +87,7 @@ export function healthy(): HostAnswer[] {
     'redis.min_slaves_good_slaves': '0',
   };
   const listed = (address: string): string => `ip=${address},port=6379,state=online,offset=54313,lag=0`;
-  const proxy = (host: string): HostAnswer => ({
+  const proxy = (host: string): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -119,22 +119,22 @@ export function healthy(): HostAnswer[] {
 }
 
 /** The healthy answers with these faults; a fact set to `''` is missing. */
-export function withFaults(...faults: Fault[]): HostAnswer[] {
+export function withFaults(...faults: Fault[]): HostReport[] {
   return faultyAnswers(healthy(), faults);
 }
 
 /** The healthy answers, with these hosts unreachable. */
-export function withSilence(...hosts: string[]): HostAnswer[] {
-  return silentAnswers(healthy(), hosts);
+export function withSilence(...hosts: string[]): HostReport[] {
+  return silentReports(healthy(), hosts);
 }
 
 /** Results that don't pass, as `check: answer` in the order of the checks. */
-export function notPassing(answers: HostAnswer[]): string[] {
+export function notPassing(answers: HostReport[]): string[] {
   return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }
 
-export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+export function assessAnswers(answers: HostReport[]): CheckResult[] {
   return keepOwnResults(redis.assess(buildInventory(), answers));
 }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { silentAnswers, type Fault } from '../answers.ts';
+import { silentReports, type Fault } from '../answers.ts';
 import { assessAnswers, buildInventory, withFaults } from './cluster.ts';
 import { SILENT_REDIS } from './faults.ts';
 
@@ -10,7 +10,7 @@ const STOPPED = { ...SILENT_REDIS, redis: 'stopped' };
 const TORN = { ...STOPPED, 'redis.error': '# Bad file format reading the append only file appendonly.aof.1.incr.aof' };
 
 const withTornReplica = (...faults: Fault[]) => withFaults(['redis-02', TORN], ...faults);
-const choose = (answers: HostAnswer[], target = '') => redis.chooseRepair?.(buildInventory(), answers, target);
+const choose = (answers: HostReport[], target = '') => redis.chooseRepair?.(buildInventory(), answers, target);
 
 describe('the safety rule for rebuilding a Redis node', () => {
   it('allows the damaged node, also when the other replica is damaged too', () => {
@@ -36,6 +36,6 @@ describe('the safety rule for rebuilding a Redis node', () => {
   });
 
   it.each(['redis-01', 'redis-02', 'redis-03'])('refuses while %s is unreachable', (host) => {
-    expect(choose(silentAnswers(withTornReplica(), [host]), 'redis-02')?.refusal).toBeDefined();
+    expect(choose(silentReports(withTornReplica(), [host]), 'redis-02')?.refusal).toBeDefined();
   });
 });

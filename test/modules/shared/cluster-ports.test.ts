@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { parsePlatform, type Inventory } from '../../../src/inventory/index.ts';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import { listCheckedHosts } from '../../../src/modules/contract/module.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
@@ -8,16 +8,16 @@ import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { inventory } from '../base/fleet.ts';
 
 /** What install-01 reports about the three Galera nodes, in their order. */
-function answerWith(...open: string[]): HostAnswer {
+function answerWith(...open: string[]): HostReport {
   const facts = Object.fromEntries(open.map((ports, at) => [`open.10.0.0.${170 + at}`, ports]));
   return { host: 'install-01', outcome: 'ok', facts, checks: [], reason: '' };
 }
 
-const LOST: HostAnswer = { ...answerWith(), outcome: 'unknown', reason: 'install-01 is unreachable (timeout).' };
+const LOST: HostReport = { ...answerWith(), outcome: 'unknown', reason: 'install-01 is unreachable (timeout).' };
 
-const LOST_NODE: HostAnswer = { ...LOST, host: 'maria-02', reason: 'maria-02 is unreachable (timeout).' };
+const LOST_NODE: HostReport = { ...LOST, host: 'maria-02', reason: 'maria-02 is unreachable (timeout).' };
 
-const assess = (answers: HostAnswer[], of: Inventory = inventory) =>
+const assess = (answers: HostReport[], of: Inventory = inventory) =>
   mariadb.assess(of, answers).find(({ check }) => check === 'cluster-ports');
 
 describe('the check cluster-ports', () => {
@@ -86,8 +86,8 @@ describe('the check cluster-ports', () => {
   });
 
   it('does not make the orchestrator a host of the module, whose loss would change the other results', () => {
-    const stopped: HostAnswer = { ...answerWith(), host: 'maria-01', facts: { mariadb: 'stopped' } };
-    const assessOthers = (answer: HostAnswer) => mariadb.assess(inventory, [stopped, answer]).slice(0, -1);
+    const stopped: HostReport = { ...answerWith(), host: 'maria-01', facts: { mariadb: 'stopped' } };
+    const assessOthers = (answer: HostReport) => mariadb.assess(inventory, [stopped, answer]).slice(0, -1);
     expect(assessOthers(LOST)).toEqual(assessOthers(answerWith('', '', '')));
     expect(assessOthers(LOST).map(({ answer }) => answer)).toContain('fail');
     expect(listCheckedHosts(mariadb, inventory)).not.toContain('install-01');

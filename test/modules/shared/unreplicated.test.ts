@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { statusMessage } from '../../../src/presenters/status-message.ts';
@@ -58,7 +58,7 @@ describe('what only the primary of PostgreSQL has', () => {
     ]);
   });
 
-  it.each<[string, HostAnswer[]]>([
+  it.each<[string, HostReport[]]>([
     ['is unreachable', withSilence('db-master-01')],
     ['sends a malformed list', withFaults(slots('db-master-01', 'cdc $(reboot)'))],
   ])('is unknown to a plan if the primary %s', (_, answers) => {

@@ -1,6 +1,6 @@
 import type { Call, ScriptResult, World } from '../../../sandbox/fleet/world.ts';
 import type { Inventory } from '../../../src/inventory/index.ts';
-import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import type { HostWork } from '../../../src/modules/contract/plan.ts';
 import { createLineReader } from '../../../src/ssh/protocol/lines.ts';
@@ -79,7 +79,7 @@ export function createPlayer(
       });
     },
     notPassing(world) {
-      const answers = module.probes(inventory).map(({ host, script, inputs }): HostAnswer => {
+      const answers = module.probes(inventory).map(({ host, script, inputs }): HostReport => {
         const lines = play(world, script, { host, inputs }, 'read');
         const facts = Object.fromEntries(
           lines.flatMap((line) => (line.kind === 'fact' ? [[line.key, line.value]] : [])),

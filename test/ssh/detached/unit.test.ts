@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { Secret } from '../../../src/core/secret.ts';
 import { parseAnswer } from '../../../src/ssh/detached/control-script.ts';
-import { endingOfAnswer, parseFollowAnswer } from '../../../src/ssh/detached/exit-status.ts';
+import { endingOfReply, parseFollowReply } from '../../../src/ssh/detached/exit-status.ts';
 import { buildKeyVariables, buildWork } from '../../../src/ssh/detached/unit.ts';
 import { formatDirectoryName, formatUnitName } from '../../../src/ssh/index.ts';
 import { buildSecretAssignments } from '../../../src/ssh/protocol/transport.ts';
@@ -92,15 +92,15 @@ describe('the answer line of a host', () => {
 
   it.each(['', 'done', 'done 1 0 1 a b c', 'odd 1 0 1 a b c d', 'done -1 0 1 a b c d'])(
     'is refused if it is %j',
-    (words) => expect(parseFollowAnswer(words.split(' '))).toBeUndefined(),
+    (words) => expect(parseFollowReply(words.split(' '))).toBeUndefined(),
   );
 });
 
 describe('the end of detached work', () => {
   const end = (state: string, result: string) => {
-    const answer = parseFollowAnswer([state, '10', '0', '10', ...result.split(' ')]);
+    const answer = parseFollowReply([state, '10', '0', '10', ...result.split(' ')]);
     if (!answer) throw new Error(`the answer ${result} was not understood`);
-    return endingOfAnswer(answer, target);
+    return endingOfReply(answer, target);
   };
 
   const describeEnding = (state: string, result: string) => {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, it } from '@jest/globals';
-import { acceptsConnections } from '../../../src/jobs/steps/fence.ts';
+import { acceptsConnections } from '../../../src/jobs/steps/power-off.ts';
 import { pauseProcess } from '../../helpers/process-pause.ts';
 
 it('does not report a port as closed because this process was paused during the attempt', async () => {

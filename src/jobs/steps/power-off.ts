@@ -29,7 +29,7 @@ export async function acceptsConnections(host: string, port: number, signal: Abo
 }
 
 /** Previews turning off the host. Throws like `Hetzner`. */
-export async function previewFence(
+export async function previewPowerOff(
   context: WorkerContext,
   work: PowerOffWork,
   signal: AbortSignal,
@@ -39,7 +39,7 @@ export async function previewFence(
 }
 
 /** Turns off the host, or confirms that it is off. Throws like `Hetzner`. */
-export async function performFence(
+export async function performPowerOff(
   context: WorkerContext,
   work: PowerOffWork,
   preconditions: { isApproved: (change: CloudChange) => Promise<boolean>; timeoutMs: number },
