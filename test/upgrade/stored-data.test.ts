@@ -27,7 +27,6 @@ const ANNES_SECRET = 'DRT2DI4VVPC23SH7QHOTN7IXHLG6UU76';
 const REWORDED = {
   'runs bakud-tanav': '✓ Listed the apps',
   'runs bomok-noral': '✓ Checked redis',
-  'runs dodan-golis': '✗ Read of the logs of redis on redis-02 failed: redis-02: There is no service redis',
   'runs jukov-sofab': '✓ Checked redis-01',
   'runs nunob-rozar': '✓ Checked redis-01',
   'runs sivul-gumuz': '✓ Checked the disks',

@@ -177,7 +177,7 @@ async function meansApp(engine: MonitoredEngine, word: string, next: string): Pr
   return false;
 }
 
-const words = wordsFor('read of the logs of', 'Reading the logs of', 'Read the logs of', 'Read the logs of');
+const words = wordsFor('logs of', 'Reading the logs of', 'Read the logs of', 'Read the logs of');
 
 const APP_LOGS: ReadPresenter = {
   words,
