@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { App, type Receiver } from '@slack/bolt';
 import type { Logger } from 'pino';
 import type { ExecuteRemotely } from '../commands/remote.ts';
-import type { Rights } from '../commands/visibility.ts';
+import type { Rights, SlackUser } from '../commands/visibility.ts';
 import type { BotConfig } from '../config/index.ts';
 import { systemClock, type Clock } from '../core/clock.ts';
 import { KeybuzzError } from '../core/errors.ts';
@@ -45,7 +45,7 @@ export interface BotParts {
   /** Who is asked to approve a run. */
   findApprovers: (state: RunState) => Approvers;
   /** What to show to whom; left out: home tabs are empty, and private replies have all buttons. */
-  rights?: Rights;
+  findRights?: (who: SlackUser) => Rights;
 }
 
 /** Commands may wait for a worker, and each person must learn of that within seconds. */
@@ -105,12 +105,12 @@ const logGivenUp = (logger: Logger, what: 'run' | 'alert') => (id: string, err: 
 };
 
 /** The rights of people in the bot's own workspace, by their user ID. */
-function rightsIn({ rights }: BotParts, { team }: Workspace) {
-  const who = (userId: string) => ({ userId, teamId: team, homeTeam: team });
+function rightsIn({ findRights }: BotParts, { team }: Workspace) {
+  const of = (userId: string) => findRights?.({ userId, teamId: team, homeTeam: team });
   return {
-    mayUse: (userId: string, command: string) => rights?.mayUse(who(userId), command) ?? true,
-    maySee: (userId: string, run: RunState) => rights?.mayRead(who(userId)).run(run) ?? true,
-    mayDecide: (userId: string, run: RunState) => rights?.mayDecide(who(userId), run) ?? true,
+    mayUse: (userId: string, command: string) => of(userId)?.mayUse(command) ?? true,
+    maySee: (userId: string, run: RunState) => of(userId)?.maySeeRun(run) ?? true,
+    mayDecide: (userId: string, run: RunState) => of(userId)?.mayDecide(run) ?? true,
   };
 }
 
@@ -132,7 +132,7 @@ export async function startBot(given: BotParts): Promise<Closer> {
   setMaxListeners(0, stopping.signal);
   const { signal } = stopping;
 
-  const homes = createHomes({ engine, clients, clock, logger, workspace, rights: parts.rights });
+  const homes = createHomes({ engine, clients, clock, logger, workspace, findRights: parts.findRights });
   const modals = createModals(clients);
   const { mayUse, ...onRuns } = rightsIn(parts, workspace);
   registerListeners(app, { engine, clients, responseUrls, logger, clock, modals, findApprovers, ...onRuns }, homes);

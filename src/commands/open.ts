@@ -15,7 +15,7 @@ import { pollPolicyAndFreeze } from './policy/watch.ts';
 import { openPolicy, type PolicyFile } from './policy/file.ts';
 import type { AlertPolicy, KnownNames } from './policy/schema.ts';
 import { POLICY_VERBS } from './verbs/index.ts';
-import { findApprovers, mayDecide, mayRead, mayUseCommand, type Rights } from './visibility.ts';
+import { findApprovers, findRights, type Rights, type SlackUser } from './visibility.ts';
 
 /** The engine and the command executor, and what the policy lets people see. The bot executes nothing itself. */
 export interface Commands {
@@ -34,7 +34,7 @@ export interface Commands {
   gatherDigest: () => Promise<Digest>;
   /** Alerts while policy.yaml on this machine is invalid or changes are frozen, until closed. */
   watch: (machine: string) => Closer;
-  rights: Rights;
+  findRights: (who: SlackUser) => Rights;
 }
 
 export interface OpenOptions {
@@ -74,13 +74,9 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
     listVerbs: (identity) => listGrantedVerbs(deps, identity),
     findApprovers: (state) => findApprovers(policy(), state),
     alertPolicy: () => policy().alerts,
-    findOnCall: (subject) => findOnCall(policy(), subject, { modules: MODULES, inventory }),
-    gatherDigest: () => gatherDigest(engine, { modules: MODULES, inventory }),
+    findOnCall: (subject) => findOnCall(policy(), subject, deps),
+    gatherDigest: () => gatherDigest(engine, deps),
     watch: (machine) => pollPolicyAndFreeze(engine, policyFile, machine),
-    rights: {
-      mayDecide: (who, state) => mayDecide(policy(), who, state),
-      mayRead: (who) => mayRead(policy(), who, { modules: MODULES, inventory }),
-      mayUse: (who, command) => mayUseCommand(policy(), who, command, { modules: MODULES, inventory }),
-    },
+    findRights: (who) => findRights(policy(), who, deps),
   };
 }

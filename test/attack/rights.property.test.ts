@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { createExecute, type Identity, type Reply } from '../../src/commands/index.ts';
 import { Policy } from '../../src/commands/policy/schema.ts';
 import { VERBS } from '../../src/commands/verbs/index.ts';
-import { mayDecide, mayRead } from '../../src/commands/visibility.ts';
+import { findRights } from '../../src/commands/visibility.ts';
 import { KeybuzzError, RefusedError } from '../../src/core/errors.ts';
 import { isChange, type Plan } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
@@ -71,8 +71,8 @@ function open(policy: Policy, adopted: string[] = []) {
 let world = open(buildPolicy('redis', 'modules'));
 const opening = openTestApp({
   run: (runId) => world.engine.run(runId),
-  maySee: (_, run) => mayRead(world.policy, MALLORY, { modules: MODULES, inventory }).run(run),
-  mayDecide: (_, run) => mayDecide(world.policy, MALLORY, run),
+  maySee: (_, run) => findRights(world.policy, MALLORY, { modules: MODULES, inventory }).maySeeRun(run),
+  mayDecide: (_, run) => findRights(world.policy, MALLORY, { modules: MODULES, inventory }).mayDecide(run),
 });
 
 /** Clicks through the bot's real listeners. Without a command, the result is what the bot showed by itself. */
@@ -190,7 +190,7 @@ describe.each([
 
   it("sees the alerts that can hide those of the others, but can't acknowledge them", async () => {
     world = open(buildPolicy('postgresql', 'modules'), adopted);
-    const { alert: maySee } = mayRead(world.policy, MALLORY, { modules: MODULES, inventory });
+    const { maySeeAlert: maySee } = findRights(world.policy, MALLORY, { modules: MODULES, inventory });
     const visible = ['redis', 'hosts', 'monitor', 'database'];
     expect([...visible, 'postgresql', 'hetzner'].filter(maySee)).toEqual(visible);
     expect(await asMallory('slack', 'ack hosts')).toMatchObject({ code: 'KEYBUZZ_NOT_ALLOWED' });

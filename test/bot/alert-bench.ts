@@ -8,7 +8,7 @@ import { createExecute } from '../../src/commands/index.ts';
 import { findOnCall } from '../../src/commands/on-call.ts';
 import { parsePolicy, type AlertPolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
-import { findApprovers, mayDecide, mayRead, mayUseCommand } from '../../src/commands/visibility.ts';
+import { findApprovers, findRights } from '../../src/commands/visibility.ts';
 import { gatherDigest } from '../../src/commands/digest.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openAlerts } from '../../src/monitoring/alerts/alerts.ts';
@@ -113,11 +113,7 @@ export async function openAlertBench(
       findOnCall: (subject) => findOnCall(policy, subject, { modules: MODULES, inventory }),
       logger,
       limits: limits === 'off' ? NO_LIMITS : SLACK_LIMITS,
-      rights: {
-        mayDecide: (who, state) => mayDecide(policy, who, state),
-        mayRead: (who) => mayRead(policy, who, { modules: MODULES, inventory }),
-        mayUse: (who, command) => mayUseCommand(policy, who, command, { modules: MODULES, inventory }),
-      },
+      findRights: (who) => findRights(policy, who, { modules: MODULES, inventory }),
       ...(digest === undefined ? {} : { gatherDigest: () => gatherDigest(engine, { modules: MODULES, inventory }) }),
       ...given,
     });

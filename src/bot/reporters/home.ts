@@ -1,6 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { Logger } from 'pino';
-import type { Readable, Rights } from '../../commands/visibility.ts';
+import type { Rights, SlackUser } from '../../commands/visibility.ts';
 import type { Clock } from '../../core/clock.ts';
 import { hashJson } from '../../core/hash.ts';
 import type { Closer, RunState } from '../../jobs/index.ts';
@@ -20,8 +20,8 @@ export interface HomeParts {
   clock: Clock;
   logger: Logger;
   workspace: Workspace;
-  /** Left out: nobody may read anything. */
-  rights: Rights | undefined;
+  /** If it is undefined, nobody may read anything. */
+  findRights: ((who: SlackUser) => Rights) | undefined;
   /** How often open tabs are updated, ms. */
   everyMs?: number;
 }
@@ -78,26 +78,23 @@ interface Viewer {
   shown: string;
 }
 
-const NOTHING: Readable = { modules: [], alert: () => false, run: () => false, howToBeMapped: undefined };
-
 /** One person's tab: what they may read, and what waits for them. */
 function homeFor(
-  { rights, workspace }: HomeParts,
+  { findRights, workspace }: HomeParts,
   viewer: { userId: string; teamId: string },
   { services, alerts, waiting, lastChange }: Awaited<ReturnType<typeof readShared>>,
 ): Home {
   const who = { ...viewer, teamId: resolveTeam(workspace, viewer.teamId), homeTeam: workspace.team };
-  const may = rights?.mayRead(who) ?? NOTHING;
-  const mayUse = (command: string) => rights?.mayUse(who, command) === true;
+  const rights = findRights?.(who);
+  const modules = rights?.listModules() ?? [];
+  const mayUse = (command: string) => rights?.mayUse(command) === true;
   return {
-    waiting: waiting.filter(({ run }) =>
-      run.status === 'paused' ? may.run(run) : rights?.mayDecide(who, run) === true,
-    ),
-    alerts: alerts.filter(({ subject }) => may.alert(subject)),
-    services: services.filter(({ module }) => may.modules.includes(module)),
-    lastChange: lastChange !== undefined && may.run(lastChange.run) ? lastChange : undefined,
+    waiting: waiting.filter(({ run }) => (run.status === 'paused' ? rights?.maySeeRun(run) : rights?.mayDecide(run))),
+    alerts: alerts.filter(({ subject }) => rights?.maySeeAlert(subject)),
+    services: services.filter(({ module }) => modules.includes(module)),
+    lastChange: lastChange && rights?.maySeeRun(lastChange.run) ? lastChange : undefined,
     may: { deploy: mayUse('deploy'), failover: mayUse('failover'), acknowledge: mayUse('ack') },
-    howToBeMapped: may.howToBeMapped,
+    howToBeMapped: rights?.howToBeMapped,
   };
 }
 

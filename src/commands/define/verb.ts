@@ -1,5 +1,5 @@
 import type { Choice } from '../../core/errors.ts';
-import type { Plan, Risk } from '../../modules/contract/plan.ts';
+import type { Plan } from '../../modules/contract/plan.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import type { Presenter } from '../../presenters/run/view.ts';
 import type { Grammar } from '../grammar/parse.ts';
@@ -58,19 +58,17 @@ export interface Verb extends Spec {
 export type Parameters = Readonly<Record<string, Parameter>>;
 export type Flags = Readonly<Record<string, Flag>>;
 
-/** What the author of a command writes. The fields are those of `Verb`, and `verb` adds the defaults. */
-export interface Definition<P extends Parameters, F extends Flags> {
-  name: string;
-  section: Verb['section'];
-  summary: string;
-  risk: Risk;
+/** What the author of a command writes. `verb` adds the defaults. */
+export interface Definition<P extends Parameters, F extends Flags> extends Omit<
+  Verb,
+  'parameters' | 'flags' | 'policy' | 'prepare'
+> {
   parameters?: P;
   flags?: F;
-  examples: readonly string[];
-  /** By default, the rules of policy.yaml grant the command by its name. */
-  policy?: readonly PolicyVerb[];
-  steers?: true;
-  readsAs?: string;
+  /** What grants the command. Default: the rules of policy.yaml. */
+  grantedBy?: PolicyVerb['grantedBy'];
+  /** By default, the command has one name in the policy, which is its own. */
+  policy?: Verb['policy'];
   prepare: (context: CommandContext, args: Args<P, F>, text: string) => Permitted | Promise<Permitted>;
 }
 
@@ -81,13 +79,12 @@ export const NONE = {};
 export function verb<P extends Parameters = typeof NONE, F extends Flags = typeof NONE>(
   definition: Definition<P, F>,
 ): Verb {
-  const { name, parameters = NONE, flags = NONE, prepare, ...rest } = definition;
+  const { name, grantedBy = 'rules', prepare } = definition;
   const descriptor: Verb = {
-    policy: [{ name, grantedBy: 'rules', approval: 'never' }],
-    ...rest,
-    name,
-    parameters,
-    flags,
+    parameters: NONE,
+    flags: NONE,
+    policy: [{ name, grantedBy, approval: 'never' }],
+    ...definition,
     prepare(context, values, text) {
       refuseUnlisted(context, descriptor, `use \`${name}\``);
       // The parser gives each parameter and flag the value of its kind.

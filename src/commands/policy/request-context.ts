@@ -10,10 +10,11 @@ import {
   mayResetTotp,
   mayRun,
   mayRunAll,
+  onAnyModule,
   refusal,
+  type AccessRequest,
   type Actor,
   type Permission,
-  type AccessRequest,
 } from './rules.ts';
 import { listRequests, mayApproveRun, maySeeRun } from './run-rights.ts';
 import type { Policy, PolicyVerb } from './schema.ts';
@@ -100,7 +101,7 @@ export function refuseUnlisted(context: RequestContext, command: NamedInPolicy, 
     ...command.policy.map(({ name }) => name),
     ...(command.readsAs === undefined ? [] : [command.readsAs]),
   ];
-  if (verbs.some((verb) => mayRun(policy, actor, { verb, module: undefined, targets: [] }).isAllowed)) return;
+  if (verbs.some((verb) => mayRun(policy, actor, onAnyModule(verb)).isAllowed)) return;
   throw refusal(actor, what, { isAllowed: false, insteadOf: [] });
 }
 

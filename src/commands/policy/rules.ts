@@ -26,6 +26,16 @@ export interface AccessRequest {
   targets: readonly string[];
 }
 
+/** A request that a rule for any module grants, such as the request to list runs. */
+export function onAnyModule(verb: string): AccessRequest {
+  return { verb, module: undefined, targets: [] };
+}
+
+/** A request that only a rule for all modules and all hosts grants, such as the request to start a change freeze. */
+export function onPlatform(verb: string): AccessRequest {
+  return { verb, module: '', targets: [] };
+}
+
 /** What an approval is about. */
 export interface ApprovalSubject {
   risk: Risk;

@@ -35,7 +35,7 @@ export const access = verb({
   section: 'other',
   summary: 'Check what someone may do',
   risk: 'none',
-  policy: [{ name: 'access', grantedBy: 'everyone', approval: 'never' }],
+  grantedBy: 'everyone',
   parameters: {
     person: optional(PERSON),
     command: { name: 'command...', kind: 'text', summary: 'a command such as deploy redis' },
@@ -77,7 +77,7 @@ export const hello = verb({
   section: 'other',
   summary: 'Link your Slack account',
   risk: 'safe',
-  policy: [{ name: 'hello', grantedBy: 'everyone', approval: 'never' }],
+  grantedBy: 'everyone',
   parameters: {
     code: { name: 'code', kind: 'word', summary: 'the code that `keybuzz setup` or `keybuzz people add` shows' },
   },

@@ -1,4 +1,5 @@
-import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT } from '../../monitoring/alerts/state.ts';
+import type { Person } from '../../jobs/run/events.ts';
+import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT, type SubjectState } from '../../monitoring/alerts/state.ts';
 import { testSource } from '../../monitoring/sources/conditions.ts';
 import type { Explanation } from '../../modules/contract/checks.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
@@ -7,9 +8,8 @@ import { verb, type Permitted } from '../define/verb.ts';
 import { secondsUntil } from '../grammar/durations.ts';
 import { ALERT, optional, REASON } from '../grammar/parameters.ts';
 import type { PlanSources } from '../planning/plan.ts';
-import { authorise, type Granted, type RequestContext } from '../policy/request-context.ts';
-import { mayRun, type AccessRequest } from '../policy/rules.ts';
-import { readRequest } from './runs.ts';
+import { authorise, type RequestContext } from '../policy/request-context.ts';
+import { mayRun, onAnyModule, type AccessRequest } from '../policy/rules.ts';
 
 /** While one of these is open, a module may be down without an alert of its own. So whoever may see any alert sees them. */
 const SHARED_SUBJECTS = [HOSTS_SUBJECT, MONITOR_SUBJECT, DATABASE_SUBJECT];
@@ -17,19 +17,15 @@ const SHARED_SUBJECTS = [HOSTS_SUBJECT, MONITOR_SUBJECT, DATABASE_SUBJECT];
 /** Seeing an alert or acting on it takes the right to do so for its module or, if it has none, for all modules. */
 export function requestOnAlert(name: string, alert: string, { modules, inventory }: PlanSources): AccessRequest {
   const subject = alert.replace(/-\d+$/, '');
-  if (name === 'alerts' && SHARED_SUBJECTS.includes(subject)) return readRequest(name);
+  if (name === 'alerts' && SHARED_SUBJECTS.includes(subject)) return onAnyModule(name);
   const module = modules.find((one) => one.name === alert || one.name === subject);
   return { verb: name, module: module?.name ?? '', targets: module ? hostsOfModule(module, inventory) : [] };
-}
-
-function authoriseOnAlert(context: RequestContext, name: string, alert: string): Granted {
-  return authorise(context, [requestOnAlert(name, alert, context)], `${name} ${alert}`);
 }
 
 type AlertReply = Extract<Reply, { kind: 'alert' }>;
 
 /** `--json` prints a whole reply, and the log of an app is only for those who may use `logs`. */
-function withoutLogs(state: AlertReply['subject']): AlertReply['subject'] {
+function withoutLogs(state: SubjectState): SubjectState {
   const clear = <T extends Explanation>(checks: Record<string, T>): Record<string, T> =>
     Object.fromEntries(Object.entries(checks).map(([key, check]) => [key, { ...check, log: undefined }]));
   const { watches, alert } = state;
@@ -41,11 +37,24 @@ async function recordDecision(
   { engine, actor: { person, via }, caller }: RequestContext,
   command: string,
   did: AlertReply['did'],
-  deciding: Promise<AlertReply['subject']>,
+  deciding: Promise<SubjectState>,
 ): Promise<AlertReply> {
   const subject = await deciding;
   await engine.record({ type: 'alert.decided', person, via, command, reason: '' }, caller.interaction);
   return { kind: 'alert', did, subject: withoutLogs(subject) };
+}
+
+/** Prepares `ack`, `silence` or `unsilence`. `text` is the command in its normal form, and `decide` carries it out. */
+function prepareDecision(
+  context: RequestContext,
+  { name, alert, text }: { name: AlertReply['did']; alert: string; text: string },
+  decide: (by: { person: Person; interaction: string }) => Promise<SubjectState>,
+): Permitted {
+  const by = { person: context.actor.person, interaction: context.caller.interaction };
+  return {
+    ...authorise(context, [requestOnAlert(name, alert, context)], `${name} ${alert}`),
+    run: () => recordDecision(context, text, name, decide(by)),
+  };
 }
 
 /** It wakes people, so it is only for those who may end it. */
@@ -76,7 +85,7 @@ export const alerts = verb({
     if (test) return prepareTest(context);
     const { alerts: store } = context.engine;
     return {
-      ...authorise(context, [readRequest('alerts')], 'list alerts'),
+      ...authorise(context, [onAnyModule('alerts')], 'list alerts'),
       async run() {
         const [open, latestResults, monitored] = await Promise.all([
           store.open(),
@@ -103,14 +112,8 @@ export const ack = verb({
   risk: 'safe',
   parameters: { alert: ALERT },
   examples: ['ack redis', 'ack redis-12'],
-  prepare(context, { alert }, text) {
-    const { engine, actor, caller } = context;
-    const by = { person: actor.person, interaction: caller.interaction };
-    return {
-      ...authoriseOnAlert(context, 'ack', alert),
-      run: () => recordDecision(context, text, 'ack', engine.alerts.acknowledge(alert, by)),
-    };
-  },
+  prepare: (context, { alert }, text) =>
+    prepareDecision(context, { name: 'ack', alert, text }, (by) => context.engine.alerts.acknowledge(alert, by)),
 });
 
 export const silence = verb({
@@ -129,21 +132,11 @@ export const silence = verb({
   },
   examples: ['silence redis 1h', 'silence postgresql 2026-11-28T18:00Z the disks are being replaced'],
   prepare(context, { alert, until, reason }, text) {
-    const { engine, actor, caller, modules } = context;
-    return {
-      ...authoriseOnAlert(context, 'silence', alert),
-      run() {
-        const by = { person: actor.person, interaction: caller.interaction };
-        const seconds = secondsUntil(until, engine.nowMs());
-        const mayBeQuiet = [...modules.map(({ name }) => name), HOSTS_SUBJECT].includes(alert);
-        return recordDecision(
-          context,
-          text,
-          'silence',
-          engine.alerts.silence(alert, { ...by, seconds, reason, mayBeQuiet }),
-        );
-      },
-    };
+    const { engine, modules } = context;
+    const mayBeQuiet = [...modules.map(({ name }) => name), HOSTS_SUBJECT].includes(alert);
+    return prepareDecision(context, { name: 'silence', alert, text }, (by) =>
+      engine.alerts.silence(alert, { ...by, seconds: secondsUntil(until, engine.nowMs()), reason, mayBeQuiet }),
+    );
   },
 });
 
@@ -154,12 +147,6 @@ export const unsilence = verb({
   risk: 'safe',
   parameters: { alert: ALERT },
   examples: ['unsilence redis'],
-  prepare(context, { alert }, text) {
-    const { engine, actor, caller } = context;
-    const by = { person: actor.person, interaction: caller.interaction };
-    return {
-      ...authoriseOnAlert(context, 'unsilence', alert),
-      run: () => recordDecision(context, text, 'unsilence', engine.alerts.unsilence(alert, by)),
-    };
-  },
+  prepare: (context, { alert }, text) =>
+    prepareDecision(context, { name: 'unsilence', alert, text }, (by) => context.engine.alerts.unsilence(alert, by)),
 });

@@ -6,9 +6,10 @@ import { momentBefore } from '../grammar/durations.ts';
 import type { Args, Flag, Parameter } from '../grammar/spec.ts';
 import { suggestion } from '../grammar/suggest.ts';
 import { authorise } from '../policy/request-context.ts';
+import { onPlatform } from '../policy/rules.ts';
 
 /** The audit log has the runs of all modules, so a rule for some of them is not enough. */
-export const AUDIT_REQUEST = { verb: 'audit', module: '', targets: [] };
+export const AUDIT_REQUEST = onPlatform('audit');
 
 const DAYS_DEFAULT = '30d';
 const ENTRIES_SHOWN = 20;

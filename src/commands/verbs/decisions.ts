@@ -17,11 +17,9 @@ import { CODE, optional, REASON, RUN } from '../grammar/parameters.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseSteering, authoriseVote, type RequestContext } from '../policy/request-context.ts';
-import { isSelfAllowed, needsCode } from '../policy/rules.ts';
+import { isSelfAllowed, needsCode, onAnyModule } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
-import { findRun, listVisible, readRequest } from './runs.ts';
-
-const grantedByApprovals = (name: string) => [{ name, grantedBy: 'approvals' as const, approval: 'never' as const }];
+import { findRun, listVisible } from './runs.ts';
 
 function buildDecision({ actor, caller, policy }: RequestContext, { runId, gate }: RunState): Decision {
   return {
@@ -71,7 +69,7 @@ export const approve: Verb = verb({
   section: 'runs',
   summary: 'Approve a run',
   risk: 'destructive',
-  policy: grantedByApprovals('approve'),
+  grantedBy: 'approvals',
   parameters: {
     run: RUN,
     approval: optional({
@@ -115,7 +113,7 @@ export const reject = verb({
   section: 'runs',
   summary: 'Reject a run',
   risk: 'safe',
-  policy: grantedByApprovals('reject'),
+  grantedBy: 'approvals',
   parameters: { run: RUN, reason: REASON },
   examples: ['reject lusab-babad wait for the backup to end'],
   async prepare(context, { run: id, reason }) {
@@ -130,63 +128,61 @@ export const reject = verb({
   },
 });
 
-export const cancel = verb({
+interface Steering extends Pick<Verb, 'summary' | 'risk'> {
+  name: 'cancel' | 'resume' | 'abandon';
+  decided: Decided;
+  /** Throws RefusedError if the run's state doesn't allow the decision. */
+  check: typeof cancelEvent;
+  /** The run goes on to change things, so a change freeze refuses the command. */
+  startsChanges?: true;
+}
+
+/** Defines a command that steers a run, and that whoever may start such a run may use. */
+function steeringVerb({ name, decided, check, startsChanges, ...definition }: Steering): Verb {
+  return verb({
+    ...definition,
+    name,
+    section: 'runs',
+    parameters: { run: RUN },
+    steers: true,
+    examples: [`${name} lusab-babad`],
+    async prepare(context, { run: id }, text) {
+      const run = await findRun(context, id);
+      const granted = authoriseSteering(context, run, name);
+      if (startsChanges) await refuseChangesWhileFrozen(context, run, text);
+      const decision = buildDecision(context, run);
+      return {
+        ...granted,
+        dryRun: () => void check(run, decision),
+        run: () => decisionReply(decided, context.engine[name](decision)),
+      };
+    },
+  });
+}
+
+export const cancel = steeringVerb({
   name: 'cancel',
-  section: 'runs',
   summary: 'Stop a run before its next step',
   risk: 'safe',
-  parameters: { run: RUN },
-  steers: true,
-  examples: ['cancel lusab-babad'],
-  async prepare(context, { run: id }) {
-    const run = await findRun(context, id);
-    const decision = buildDecision(context, run);
-    return {
-      ...authoriseSteering(context, run, 'cancel'),
-      dryRun: () => void cancelEvent(run, decision),
-      run: () => decisionReply('cancelled', context.engine.cancel(decision)),
-    };
-  },
+  decided: 'cancelled',
+  check: cancelEvent,
 });
 
-export const resume = verb({
+export const resume = steeringVerb({
   name: 'resume',
-  section: 'runs',
   summary: 'Resume a paused run',
   risk: 'disruptive',
-  parameters: { run: RUN },
-  steers: true,
-  examples: ['resume lusab-babad'],
-  async prepare(context, { run: id }, text) {
-    const run = await findRun(context, id);
-    const granted = authoriseSteering(context, run, 'resume');
-    await refuseChangesWhileFrozen(context, run, text);
-    const decision = buildDecision(context, run);
-    return {
-      ...granted,
-      dryRun: () => void resumeEvent(run, decision),
-      run: () => decisionReply('resumed', context.engine.resume(decision)),
-    };
-  },
+  decided: 'resumed',
+  check: resumeEvent,
+  startsChanges: true,
 });
 
-export const abandon = verb({
+export const abandon = steeringVerb({
   name: 'abandon',
-  section: 'runs',
   summary: 'Give up a paused run',
   risk: 'disruptive',
-  parameters: { run: RUN },
-  steers: true,
-  examples: ['abandon lusab-babad'],
-  async prepare(context, { run: id }) {
-    const run = await findRun(context, id);
-    const decision = buildDecision(context, run);
-    return {
-      ...authoriseSteering(context, run, 'abandon'),
-      dryRun: () => void abandonEvent(run, decision),
-      run: () => decisionReply('abandoned', context.engine.abandon(decision)),
-    };
-  },
+  decided: 'abandoned',
+  check: abandonEvent,
 });
 
 export const review = verb({
@@ -195,7 +191,7 @@ export const review = verb({
   summary: 'Review a break-glass run, or list those to review',
   risk: 'safe',
   readsAs: 'runs',
-  policy: grantedByApprovals('review'),
+  grantedBy: 'approvals',
   parameters: {
     run: optional(RUN),
     note: { name: 'note...', kind: 'text', isOptional: true, summary: 'what you found' },
@@ -204,9 +200,8 @@ export const review = verb({
   async prepare(context, { run: id, note }) {
     const { engine } = context;
     if (id === '') {
-      const granted = authorise(context, [readRequest('runs')], 'list reviews');
       return {
-        ...granted,
+        ...authorise(context, [onAnyModule('runs')], 'list reviews'),
         run: async () => ({ kind: 'reviews', runs: listVisible(context, await engine.unreviewed()) }),
       };
     }

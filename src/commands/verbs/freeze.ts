@@ -3,6 +3,7 @@ import { verb } from '../define/verb.ts';
 import { optional, REASON } from '../grammar/parameters.ts';
 import { freezeSource } from '../../monitoring/sources/conditions.ts';
 import { authorise } from '../policy/request-context.ts';
+import { onPlatform } from '../policy/rules.ts';
 import { listVisible } from './runs.ts';
 
 export const freeze = verb({
@@ -15,7 +16,7 @@ export const freeze = verb({
   prepare(context, { reason }) {
     const { engine, actor, caller } = context;
     return {
-      ...authorise(context, [{ verb: 'freeze', module: '', targets: [] }], 'start a change freeze'),
+      ...authorise(context, [onPlatform('freeze')], 'start a change freeze'),
       async run() {
         const made = await engine.freeze(actor.person, reason, caller.interaction);
         await engine.alerts.feed(freezeSource, engine);
@@ -35,7 +36,7 @@ export const unfreeze = verb({
   prepare(context, { reason }) {
     const { engine, actor, caller } = context;
     return {
-      ...authorise(context, [{ verb: 'unfreeze', module: '', targets: [] }], 'end the change freeze'),
+      ...authorise(context, [onPlatform('unfreeze')], 'end the change freeze'),
       async dryRun() {
         if ((await engine.frozen()) === undefined) throw notFrozen();
       },

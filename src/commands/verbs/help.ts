@@ -173,7 +173,7 @@ export const help = verb({
   section: 'other',
   summary: 'List commands, or explain one',
   risk: 'none',
-  policy: [{ name: 'help', grantedBy: 'everyone', approval: 'never' }],
+  grantedBy: 'everyone',
   parameters: {
     topic: { name: 'command', kind: 'topic', isOptional: true, takesAll: true, summary: 'a command or a module' },
   },

@@ -11,6 +11,7 @@ import { planEnroll } from '../planning/plan.ts';
 import { planReboot } from '../planning/reboot.ts';
 import { planUpdate } from '../planning/rolling.ts';
 import { authorise } from '../policy/request-context.ts';
+import { onAnyModule } from '../policy/rules.ts';
 
 const HARD = {
   kind: 'switch',
@@ -32,11 +33,10 @@ export const inventory = verb({
   },
   examples: ['inventory', 'inventory role=db', 'inventory stack=haproxy', 'inventory redis-01'],
   prepare(context, { filter }, text) {
-    const request = { verb: 'inventory', module: undefined, targets: [] };
     const hosts = select({ hosts: listedHosts(context.inventory) }, parseFilter(filter));
     const unmanaged = hosts.filter((host) => !context.inventory.hosts.includes(host)).map(({ name }) => name);
     return {
-      ...authorise(context, [request], 'list hosts'),
+      ...authorise(context, [onAnyModule('inventory')], 'list hosts'),
       run: () => ({ kind: 'inventory', title: text, hosts, unmanaged }),
     };
   },
@@ -65,10 +65,7 @@ export const reboot = changeVerb({
   section: 'fix',
   summary: 'Reboot a host and check that it recovers',
   risk: 'disruptive',
-  policy: [
-    { name: 'reboot', grantedBy: 'rules', approval: 'by risk' },
-    { name: HARD_REBOOT, grantedBy: 'rules', approval: 'by risk' },
-  ],
+  policy: ['reboot', HARD_REBOOT].map((name) => ({ name, grantedBy: 'rules', approval: 'by risk' })),
   parameters: { host: HOST },
   flags: { hard: HARD, ...BREAK_GLASS_FLAGS },
   examples: ['reboot redis-02', 'reboot redis-02 --hard'],
@@ -85,7 +82,7 @@ export const update = changeVerb({
   parameters: { target: MODULE_HOST_OR_ALL },
   flags: { 'all-packages': ALL_PACKAGES, ...BREAK_GLASS_FLAGS },
   examples: ['update all', 'update redis', 'update redis-02 --all-packages'],
-  plan: (args, sources) => planUpdate(args, sources),
+  plan: planUpdate,
   words: wordsFor('update of', 'Updating', 'Updated', 'Update'),
   results: scriptResults,
   report: (run) =>

@@ -69,6 +69,11 @@ export const VERBS: readonly Verb[] = [
   hello,
 ];
 
+/** Returns the command with this name, if there is one. */
+export function findVerb(name: string | undefined): Verb | undefined {
+  return VERBS.find((one) => one.name === name);
+}
+
 /** Every command as policy.yaml names it. */
 export const POLICY_VERBS = VERBS.flatMap(({ policy }) => policy);
 
@@ -91,7 +96,7 @@ export function viewRun(state: RunState): RunView {
   const { plan, previewOnly } = state;
   // The policy's name for a command may include a flag, as in `reboot --hard`.
   const [name] = plan.verb.split(' ');
-  const command = VERBS.find((one) => one.name === name);
+  const command = findVerb(name);
   const presenter = command?.presenterOf?.(plan) ?? {
     words: wordsFor(`${name} of`, `Running ${name} on`, `Ran ${name} on`, `Run ${name} on`),
   };

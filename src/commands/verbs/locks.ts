@@ -9,7 +9,7 @@ import { requestOnLock } from '../planning/lock-names.ts';
 import { planForceUnlock, type Holding } from '../planning/plan.ts';
 import { freezeNow } from '../policy/change-freeze.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
-import { readRequest } from './runs.ts';
+import { onAnyModule } from '../policy/rules.ts';
 
 const FORCE_UNLOCK = 'unlock --force';
 
@@ -21,7 +21,7 @@ const FORCE = {
 function prepareList(context: RequestContext): Permitted {
   const { engine, policy } = context;
   return {
-    ...authorise(context, [readRequest('runs')], 'list locks'),
+    ...authorise(context, [onAnyModule('runs')], 'list locks'),
     async run() {
       const freeze = await freezeNow(engine, policy);
       return {

@@ -25,6 +25,7 @@ import { planWithSource } from '../planning/backups.ts';
 import { planRequest, type Command, type ModuleRequest, type PlanSources } from '../planning/plan.ts';
 import { planUpdate } from '../planning/rolling.ts';
 import { authorise } from '../policy/request-context.ts';
+import { onAnyModule } from '../policy/rules.ts';
 
 const PRUNE = {
   kind: 'switch',
@@ -194,7 +195,7 @@ export const adopt = changeVerb({
   async plan({ module, undo }, context) {
     if (module !== ALL) return planRequest({ verb: 'adopt', module, undo }, context);
     if (undo) throw usageError('`--undo` takes one module at a time.', 'Name it: `adopt <module> --undo`.');
-    authorise(context, [{ verb: 'adopt', module: undefined, targets: [] }], 'adopt modules');
+    authorise(context, [onAnyModule('adopt')], 'adopt modules');
     const names = context.modules.map(({ name }) => name);
     const management = await Promise.all(names.map((name) => context.engine.management(name)));
     const managed = names.filter((_, at) => management[at] !== 'unmanaged');

@@ -17,7 +17,7 @@ import { nearest, suggestion } from '../grammar/suggest.ts';
 import type { PlannedRun } from '../planning/plan.ts';
 import { planLogs } from '../planning/services.ts';
 import { authorise, authoriseSeeing, type RequestContext } from '../policy/request-context.ts';
-import { mayRunAll, type AccessRequest } from '../policy/rules.ts';
+import { mayRunAll, onAnyModule } from '../policy/rules.ts';
 import { listRequests, maySeeRun } from '../policy/run-rights.ts';
 import { planReadOfApp } from './apps.ts';
 
@@ -90,11 +90,6 @@ export function chooseLog(state: RunState, step: string, host: string): { step: 
   });
 }
 
-/** A request to read something that belongs to no single module. */
-export function readRequest(name: string): AccessRequest {
-  return { verb: name, module: undefined, targets: [] };
-}
-
 /**
  * Whether the person may use `logs` on a run. Otherwise replies must lack the hosts' output, because `--json` prints
  * all of a reply.
@@ -141,7 +136,7 @@ export const runs = verb({
   async prepare(context, { run: id, open, limit = RUNS_SHOWN }) {
     if (id === '') {
       return {
-        ...authorise(context, [readRequest('runs')], 'list runs'),
+        ...authorise(context, [onAnyModule('runs')], 'list runs'),
         run: async () => ({ kind: 'runs', runs: await listRuns(context, limit, open === true) }),
       };
     }
@@ -203,7 +198,7 @@ export const logs = readVerb({
   async plan({ run: id, step, host }, context) {
     if (hostNamed(context.inventory, id) !== undefined) return planServiceLog(context, [id, step, host]);
     const { engine } = context;
-    authorise(context, [readRequest('logs')], 'read logs');
+    authorise(context, [onAnyModule('logs')], 'read logs');
     if (await meansApp(engine, id, step)) return planReadOfApp(context, 'logs', id);
     const state = await findRun(context, id);
     return {

@@ -14,7 +14,7 @@ import { HOST, MODULE, optional, SOURCE } from '../grammar/parameters.ts';
 import { planWithSource } from '../planning/backups.ts';
 import { planDisk, planHostStatus } from '../planning/host-status.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
-import { mayRun, type AccessRequest, type Actor } from '../policy/rules.ts';
+import { mayRun, onPlatform, type AccessRequest, type Actor } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
 import { planReadOfApp } from './apps.ts';
 
@@ -36,8 +36,11 @@ export function statusRequests(
 function preparePlatform(context: RequestContext): Permitted {
   const { engine, inventory } = context;
   const visible = statusRequests(context.policy, context.actor, context);
-  const wholePlatform = { verb: 'status', module: '', targets: [] };
-  const granted = authorise(context, visible.length > 0 ? visible : [wholePlatform], 'see the status of the platform');
+  const granted = authorise(
+    context,
+    visible.length > 0 ? visible : [onPlatform('status')],
+    'see the status of the platform',
+  );
   return {
     ...granted,
     async run() {

@@ -4,6 +4,7 @@ import { verb, type Verb } from '../define/verb.ts';
 import { CODE, usageOf } from '../grammar/parameters.ts';
 import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseTotpReset } from '../policy/request-context.ts';
+import { onAnyModule } from '../policy/rules.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
 
 export const totp: Verb = verb({
@@ -52,7 +53,7 @@ export const totp: Verb = verb({
         },
       };
     }
-    const granted = authorise(context, [{ verb: 'totp', module: undefined, targets: [] }], 'use one-time codes');
+    const granted = authorise(context, [onAnyModule('totp')], 'use one-time codes');
     return {
       ...granted,
       async run() {

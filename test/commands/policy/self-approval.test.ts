@@ -3,11 +3,11 @@ import { viewRun } from '../../../src/commands/index.ts';
 import { confirmModal } from '../../../src/bot/views/modals.ts';
 import { slackMessage } from '../../../src/bot/views/slack-message.ts';
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
-import { findApprovers, mayDecide } from '../../../src/commands/visibility.ts';
+import { findApprovers, findRights } from '../../../src/commands/visibility.ts';
 import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { approvalMessage, approvedBy } from '../../../src/presenters/run/plan.ts';
 import { ASKED, OLGA, stateAfter } from '../../presenters/deploy-redis.ts';
-import { known } from '../fakes.ts';
+import { inventory, known, modules } from '../fakes.ts';
 import { open } from '../slack-and-terminal.ts';
 
 const PEOPLE = {
@@ -41,7 +41,7 @@ describe('if requesters may answer their own requests', () => {
     const message = approvalMessage(viewRun(waiting), findApprovers(policy, waiting));
     expect(toJson(slackMessage(message))).toContain('*Apply deploy of redis?* <@U0OLGA0001>');
     expect(message.actions?.map(({ label }) => label)).toEqual(['Apply', 'View plan', 'Cancel run']);
-    expect(mayDecide(policy, olga, waiting)).toBe(true);
+    expect(findRights(policy, olga, { modules, inventory }).mayDecide(waiting)).toBe(true);
   });
 
   it('the partner in a pair is asked, and requesters who approve learn that nobody else has reviewed it', () => {
@@ -50,7 +50,7 @@ describe('if requesters may answer their own requests', () => {
     const message = toJson(slackMessage(approvalMessage(viewRun(waiting), approvers)));
     expect(message).toContain('*Approve deploy of redis?* <@U0MARC0001>');
     expect(message).toContain('keybuzz_confirm');
-    expect(mayDecide(policy, olga, waiting)).toBe(false);
+    expect(findRights(policy, olga, { modules, inventory }).mayDecide(waiting)).toBe(false);
     const form = confirmModal('gomaz-zihos 1', waiting, { isUnreviewed: true, needsCode: false });
     expect(toJson(form)).toContain('Nobody else has reviewed this. Deploy redis anyway?');
   });
