@@ -143,19 +143,8 @@ export async function startBot(given: BotParts): Promise<Closer> {
   // Not the shared clock: it is corrected now and then, which could make the intervals between calls too short.
   const rateLimitNowMs = () => given.clock?.nowMs() ?? performance.now();
   const rateLimits = createRateLimits({ nowMs: rateLimitNowMs, engine, ...(limits === undefined ? {} : { limits }) });
-  const handleInteraction = createInteractionHandler({
-    engine,
-    rateLimits,
-    execute,
-    workspace,
-    mayUse,
-    clients,
-    responseUrls,
-    logger,
-    clock,
-    signal,
-  });
   const reporting = { engine, clients, rateLimits, clock, opsChannel: config.opsChannel, logger, signal };
+  const handleInteraction = createInteractionHandler({ ...reporting, execute, workspace, mayUse, responseUrls });
   const report = createReporter({ ...reporting, findApprovers, mayUse });
   const reportAlert = createAlertReporter({
     ...reporting,

@@ -20,7 +20,7 @@ import { logActions } from './app-messages.ts';
 import type { Action } from './message/actions.ts';
 import { age } from './platform.ts';
 import { assessHealth, type Health } from './run/health.ts';
-import { paragraph, type Fact, type Message, type Part } from './message/message.ts';
+import { paragraph, smallPrint, type Fact, type Message, type Part } from './message/message.ts';
 import { bold, code, join, link, mark, person, quoted, say, time, type Mark, type Text } from './message/rich-text.ts';
 import { remedyActions } from './run/remedy-actions.ts';
 import { serviceActions } from './services-message.ts';
@@ -345,6 +345,6 @@ export function alertsMessage(
   return {
     mark: open === 0 ? quietMark : 'degraded',
     title: [bold(open === 0 ? 'No open alerts' : count(open, 'open alert'))],
-    parts: [...subjects.map(alertPart), { kind: 'note', text: note }],
+    parts: [...subjects.map(alertPart), smallPrint(note)],
   };
 }

@@ -6,7 +6,7 @@ import { AppDetails, nameVersion, splitImage, splitName, type AppSummary, type P
 import { isPassing, type CheckResult } from '../modules/contract/checks.ts';
 import { json } from '../modules/shared/facts.ts';
 import type { Action } from './message/actions.ts';
-import { paragraph, type Message } from './message/message.ts';
+import { paragraph, smallPrint, type Message } from './message/message.ts';
 import { bold, code, command, join, mark, quoted, say, time, type Text } from './message/rich-text.ts';
 import { firstProblem } from './run/health.ts';
 import { describeUrls, excerptParts } from './run/release.ts';
@@ -55,7 +55,7 @@ export function appsMessage(checks: readonly CheckResult[]): Message {
     lines: problems.map((problem) => [problem]),
     parts: [
       { kind: 'table', columns: ['APP', 'READY', 'TAG', 'RESTARTS', 'OWNER'], rows },
-      { kind: 'note', text: join(next, ' · ') },
+      smallPrint(join(next, ' · ')),
     ],
     actions: logActions(failing),
   };

@@ -1,7 +1,7 @@
 import { count } from '../core/text.ts';
 import type { Verified } from '../jobs/audit/verify.ts';
 import type { Person } from '../jobs/run/events.ts';
-import type { Message } from './message/message.ts';
+import { smallPrint, type Message } from './message/message.ts';
 import type { Reply } from './reply.ts';
 import { bold, code, command, person, say, time, type Text } from './message/rich-text.ts';
 
@@ -28,9 +28,7 @@ export function auditMessage({ since, entries, more }: Extract<Reply, { kind: 'a
     title: say`${bold(count(entries.length + more, 'entry', 'entries'))} since ${time(since)}`,
     parts: [
       ...(rows.length === 0 ? [] : [{ kind: 'table', columns, rows } as const]),
-      ...(more === 0
-        ? []
-        : [{ kind: 'note', text: say`${more} more: narrow it down, or use ${command('audit export')}` } as const]),
+      ...(more === 0 ? [] : [smallPrint(say`${more} more: narrow it down, or use ${command('audit export')}`)]),
     ],
   };
 }
@@ -48,6 +46,6 @@ export function verifiedMessage({ runs, events, entries, auditLogHead, lostAt, f
       ? { mark: 'healthy', title: say`${bold('Audit log is intact')}: ${checked}` }
       : { mark: 'failed', title: say`${bold(`${count(faults.length, 'log')} changed`)}: ${checked}` }),
     lines: [...loss, ...faults.map(({ run, text }) => say`${run === '' ? 'Audit log' : code(run)}: ${text}`)],
-    parts: [{ kind: 'note', text: say`Newest hash of the audit log: ${code(auditLogHead || 'none')}` }],
+    parts: [smallPrint(say`Newest hash of the audit log: ${code(auditLogHead || 'none')}`)],
   };
 }

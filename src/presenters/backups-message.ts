@@ -3,7 +3,7 @@ import { worstStatus } from '../jobs/run/results.ts';
 import type { StepState } from '../jobs/run/state.ts';
 import { OFF_SITE } from '../modules/backup/sources.ts';
 import type { BackupOverview, CheckResult } from '../modules/contract/checks.ts';
-import { paragraph, type Message } from './message/message.ts';
+import { paragraph, smallPrint, type Message } from './message/message.ts';
 import { bold, join, mark, quoted, say, time, type Text } from './message/rich-text.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
 
@@ -76,8 +76,8 @@ export function withBackups(status: Message, { sources, notBackedUp }: BackupOve
     ...(onlyWarns && { mark: 'degraded', title: [bold(`Backups: ${attention}`)] }),
     parts: [
       ...paragraph(...(chosen === undefined ? sources : [chosen]).flatMap(sourceLines), ...windows),
-      { kind: 'note', text: [describeOffSite(sources)] },
-      { kind: 'note', text: [`Not backed up: ${notBackedUp.join(', ')}`] },
+      smallPrint([describeOffSite(sources)]),
+      smallPrint([`Not backed up: ${notBackedUp.join(', ')}`]),
     ],
   };
 }

@@ -5,10 +5,10 @@ import type { RunState } from '../jobs/run/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
 import type { CheckResult } from '../modules/contract/checks.ts';
 import type { Module } from '../modules/contract/module.ts';
-import { isChange } from '../modules/contract/plan.ts';
+import { appliesChanges } from '../modules/contract/plan.ts';
 import { causeOfAlert } from './alert-messages.ts';
 import { findOverview, summarizeBackups } from './backups-message.ts';
-import { paragraph, type Message, type Part } from './message/message.ts';
+import { paragraph, smallPrint, type Message, type Part } from './message/message.ts';
 import { summarizePlatform, type Platform, type PlatformFacts, needsAttention } from './platform.ts';
 import { bold, link, mark, say, time, type Text } from './message/rich-text.ts';
 import type { RunView } from './run/view.ts';
@@ -84,7 +84,7 @@ export function buildDigest(facts: DigestFacts): Digest {
     pagerWarning: facts.pagerWarning,
     backups: describeBackups(facts),
     updates: facts.latestResults.flatMap(({ results }) => results).find(({ updates }) => updates)?.updates,
-    changes: newest.filter((run) => isRecent(run) && !run.previewOnly && run.plan.steps.some(isChange)),
+    changes: newest.filter((run) => isRecent(run) && appliesChanges(run)),
   };
 }
 
@@ -143,8 +143,8 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
           return say`${link(formatLink(run.runId), run.command)}, ${run.person.name}: ${how}`;
         }),
       ),
-      ...backups.map((line): Part => ({ kind: 'note', text: [line] })),
-      ...(isQuiet && healthy === modules.length ? [] : [{ kind: 'note', text: [status] } as const]),
+      ...backups.map((line) => smallPrint([line])),
+      ...(isQuiet && healthy === modules.length ? [] : [smallPrint([status])]),
     ],
   };
 }

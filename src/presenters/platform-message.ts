@@ -1,6 +1,6 @@
 import { capitalise, count } from '../core/text.ts';
 import { ENROLL_ALL } from './message/actions.ts';
-import type { Message, Part } from './message/message.ts';
+import { smallPrint, type Message, type Part } from './message/message.ts';
 import { groupModules, needsAttention, type ModuleStatus, type Platform } from './platform.ts';
 import { bold, join, mark, say, time, type Text } from './message/rich-text.ts';
 import { withCause } from './status-message.ts';
@@ -59,13 +59,9 @@ export function platformMessage(platform: Platform): Message {
     checkedAt === ''
       ? []
       : [
-          {
-            kind: 'note',
-            text: join(
-              [[`${hosts.reachable} of ${hosts.all} hosts reachable`], say`checked ${time(checkedAt)}`],
-              ' · ',
-            ),
-          },
+          smallPrint(
+            join([[`${hosts.reachable} of ${hosts.all} hosts reachable`], say`checked ${time(checkedAt)}`], ' · '),
+          ),
         ];
   return {
     title: [bold(verdict)],

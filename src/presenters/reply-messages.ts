@@ -5,7 +5,7 @@ import type { RunState } from '../jobs/run/state.ts';
 import { alertLine, alertsMessage } from './alert-messages.ts';
 import { auditMessage, verifiedMessage } from './audit-messages.ts';
 import { choiceRows, VALUE_CHARS_MAX } from './choices.ts';
-import { paragraph, type Message, type Part } from './message/message.ts';
+import { paragraph, smallPrint, type Message, type Part } from './message/message.ts';
 import { platformMessage } from './platform-message.ts';
 import type { Reply, UsageLine } from './reply.ts';
 import { bold, code, command as typed, join, person, quoted, say, time, type Text } from './message/rich-text.ts';
@@ -31,7 +31,7 @@ function helpMessage({ title, lines, notes }: Of<'help'>): Message {
   );
   return {
     title: [bold(title)],
-    parts: [...sections, ...notes.map((note): Part => ({ kind: 'note', text: quoted(note) }))],
+    parts: [...sections, ...notes.map((note) => smallPrint(quoted(note)))],
   };
 }
 
@@ -101,10 +101,7 @@ function locksMessage({ locks, changeFreeze }: Of<'locks'>): Message {
     lines: frozen,
     parts: [
       { kind: 'table', columns: ['LOCK', 'HELD BY', '', 'REASON', ''], rows },
-      {
-        kind: 'note',
-        text: say`Released when the run ends. To take one away: ${typed('unlock <lock> --force <reason>')}`,
-      },
+      smallPrint(say`Released when the run ends. To take one away: ${typed('unlock <lock> --force <reason>')}`),
     ],
   };
 }
@@ -129,7 +126,7 @@ function reviewsMessage({ runs }: Of<'reviews'>): Message {
     title: [bold(`${count(runs.length, 'run')} without approval to review`)],
     parts: [
       { kind: 'table', columns: ['COMMAND', 'BY', 'REASON', 'RUN'], rows },
-      { kind: 'note', text: say`Another approver reviews it with ${typed('review <run> [note]')}` },
+      smallPrint(say`Another approver reviews it with ${typed('review <run> [note]')}`),
     ],
   };
 }

@@ -12,7 +12,7 @@ import {
 import { failedReadMessage } from './app-messages.ts';
 import { choiceRows } from './choices.ts';
 import type { Action } from './message/actions.ts';
-import { paragraph, type Message, type Part } from './message/message.ts';
+import { paragraph, smallPrint, type Message, type Part } from './message/message.ts';
 import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
 import { groupBy } from './run/changes.ts';
 
@@ -99,7 +99,7 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
       ...urls.map((text) => say`${mark('down')} ${text}`),
       ...lines,
     ],
-    parts: [...(only === undefined ? overview(byHost) : [hostTable(all)]), { kind: 'note', text: next }],
+    parts: [...(only === undefined ? overview(byHost) : [hostTable(all)]), smallPrint(next)],
     actions: first === undefined ? [] : serviceActions(toStopped(first)),
   };
 }

@@ -9,7 +9,7 @@ import type { Message } from '../presenters/message/message.ts';
 import { join, say } from '../presenters/message/rich-text.ts';
 import { approvalMessage, isDiffLong, planMessage, describeRisk, type Approvers } from '../presenters/run/plan.ts';
 import { pausedMessage, resultMessage, runMessage } from '../presenters/run/messages.ts';
-import { stepDetail } from '../presenters/run/progress.ts';
+import { stepDetail, stepMs } from '../presenters/run/progress.ts';
 import type { RunView } from '../presenters/run/view.ts';
 import { plainLine, renderMessage } from './render-message.ts';
 import { clip, escapeControl, paint, type Style } from './text.ts';
@@ -27,7 +27,7 @@ export interface FollowOptions {
 function stepLines(before: StepState | undefined, after: StepState, style: Style): string[] {
   const { status, title, reason } = after;
   if (status === before?.status || status === 'pending' || status === 'running') return [];
-  const lastedMs = Date.parse(after.endedAt ?? '') - Date.parse(after.startedAt ?? '');
+  const lastedMs = stepMs(after);
   const took = lastedMs >= 1_000 ? ` in ${formatDuration(lastedMs)}` : '';
   const signs = { ok: '✓', failed: '✗', unknown: '?' } as const;
   const colours = { ok: 'green', failed: 'red', unknown: 'yellow' } as const;

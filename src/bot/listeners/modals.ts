@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache';
 import { quoted } from '../../presenters/message/rich-text.ts';
 import type { SlackClients } from '../connection/clients.ts';
 import { classifySlackError } from '../connection/slack-errors.ts';
-import { messageModal } from '../views/modals.ts';
+import { messageModal, type FormResult } from '../views/modals.ts';
 import { type ListenerContext, persistInteraction } from './persist-interaction.ts';
 
 /** Where a form was opened. It only decides where the answer goes. */
@@ -42,9 +42,6 @@ export function createModals(clients: SlackClients): Modals {
     forget: (viewId) => void opened.delete(viewId),
   };
 }
-
-/** What a submitted form means: a command that the person could have typed, or what is wrong with which field. */
-export type FormResult = { command: string } | { problem: string; field?: string };
 
 export interface Modal {
   /** Callback id of its view. */

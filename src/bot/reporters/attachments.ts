@@ -4,7 +4,7 @@ import type { Engine, RunState } from '../../jobs/index.ts';
 import { plainText } from '../../presenters/message/rich-text.ts';
 import { readableOutput } from '../../presenters/run/output.ts';
 import { approvedBy, joinDiffs } from '../../presenters/run/plan.ts';
-import { STATUS_WORDS } from '../../presenters/run/progress.ts';
+import { STATUS_WORDS, stepMs } from '../../presenters/run/progress.ts';
 
 /** As much as people scroll through and Slack's clients show inline. */
 const FILE_BYTES_MAX = 2 * 1024 * 1024;
@@ -55,7 +55,7 @@ async function readLog(engine: Pick<Engine, 'output'>, state: RunState): Promise
     ...(approval?.decision === 'approved' ? [plainText(approvedBy(state))] : []),
   ];
   for (const step of steps) {
-    const lastedMs = Date.parse(step.endedAt ?? '') - Date.parse(step.startedAt ?? '');
+    const lastedMs = stepMs(step);
     const took = Number.isNaN(lastedMs) ? '' : ` in ${formatDuration(lastedMs)}`;
     parts.push('', `## ${step.title}: ${STATUS_WORDS[step.status]}${took}`);
     for (const { check, answer, value, text } of step.checks)

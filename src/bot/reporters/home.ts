@@ -5,7 +5,7 @@ import type { Clock } from '../../core/clock.ts';
 import { hashJson } from '../../core/hash.ts';
 import type { Closer, RunState } from '../../jobs/index.ts';
 import type { MonitoredEngine } from '../../monitoring/index.ts';
-import { isChange } from '../../modules/contract/plan.ts';
+import { appliesChanges } from '../../modules/contract/plan.ts';
 import { MODULES } from '../../modules/index.ts';
 import { summarizePlatform } from '../../presenters/platform.ts';
 import type { SlackClients } from '../connection/clients.ts';
@@ -50,9 +50,7 @@ async function readShared({ engine, clock, workspace }: HomeParts) {
     engine.runs({ limit: RUNS_READ_MAX, openOnly: true }),
     engine.runs({ limit: RUNS_READ_MAX, openOnly: false, changesOnly: true }),
   ]);
-  const change = newest.find(
-    ({ plan, previewOnly, status }) => status === 'ended' && !previewOnly && plan.steps.some(isChange),
-  );
+  const change = newest.find((run) => run.status === 'ended' && appliesChanges(run));
   const linked = async (run: RunState): Promise<LinkedRun> => ({
     run,
     link: await linkTo(engine.messageRefs, workspace.url, run.runId),

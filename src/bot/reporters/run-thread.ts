@@ -1,6 +1,6 @@
 import { viewRun } from '../../commands/index.ts';
 import { applyEvent, type RunEvent, type RunState } from '../../jobs/index.ts';
-import { isChange } from '../../modules/contract/plan.ts';
+import { appliesChanges } from '../../modules/contract/plan.ts';
 import {
   answeredMessage,
   approvalMessage,
@@ -91,7 +91,7 @@ function applyToThread(
       replies.set(paused, { key: paused, message: answeredLine('Abandoned', body.person, at) });
       return;
     case 'run.ended':
-      if (state.previewOnly || !hasPlan(replies) || !state.plan.steps.some(isChange)) return;
+      if (!appliesChanges(state) || !hasPlan(replies)) return;
       replies.set('result', { key: 'result', message: resultMessage(viewRun(state)), file: logFile(state) });
       return;
     default:

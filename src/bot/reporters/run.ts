@@ -1,8 +1,8 @@
 import { viewRun } from '../../commands/index.ts';
 import { findPosted, type DeliveryState, type Engine, type RunState } from '../../jobs/index.ts';
-import { isChange } from '../../modules/contract/plan.ts';
+import { appliesChanges, isChange } from '../../modules/contract/plan.ts';
 import { answerMessage } from '../../presenters/answer-message.ts';
-import { messageFor, type Message, type Part } from '../../presenters/message/message.ts';
+import { messageFor, smallPrint, type Message, type Part } from '../../presenters/message/message.ts';
 import type { Approvers } from '../../presenters/run/plan.ts';
 import { code, say } from '../../presenters/message/rich-text.ts';
 import { runMessage } from '../../presenters/run/messages.ts';
@@ -48,9 +48,10 @@ function listPlaces({ breakGlass, origin, person }: RunState, opsChannel = ''): 
  * there may read a service's log. An assistant's proposal is reported only once it needs people, because proposals that
  * fail their preflight checks could flood the channel.
  */
-function belongsInSlack({ origin, plan, previewOnly, proposal, approval, pause }: RunState): boolean {
+function belongsInSlack(state: RunState): boolean {
+  const { origin, proposal, approval, pause } = state;
   if (proposal !== undefined) return approval !== undefined || pause !== undefined;
-  return origin.via === 'slack' || (!previewOnly && plan.steps.some(isChange));
+  return origin.via === 'slack' || appliesChanges(state);
 }
 
 /** Explains why a run is not reported in its first place. Returns nothing if the run has not moved. */
@@ -64,7 +65,7 @@ function explainMove(state: RunState, { movedBecause, place }: DeliveryState, [f
   const text = isHiddenFromApprovers
     ? say`${why} Ask an approver to review ${code(`runs ${state.runId}`)} and approve it.`
     : why;
-  return [{ kind: 'note', text }];
+  return [smallPrint(text)];
 }
 
 /** The thread in which everybody can follow a run. */

@@ -6,6 +6,35 @@ import { confirmMessage, nameToConfirm } from '../../presenters/run/plan.ts';
 import { line, plain } from './mrkdwn.ts';
 import { slackMessage } from './slack-message.ts';
 
+/** What a submitted form means: a command that the person could have typed, or what is wrong with which field. */
+export type FormResult = { command: string } | { problem: string; field?: string };
+
+/** A form. Slack sends `metadata` back when the form is submitted. */
+function form(
+  parts: Record<'callback' | 'metadata' | 'title' | 'submit', string> & Pick<ModalView, 'blocks'>,
+): ModalView {
+  return {
+    type: 'modal',
+    callback_id: parts.callback,
+    private_metadata: parts.metadata,
+    title: plain(parts.title, 24),
+    submit: plain(parts.submit, 24),
+    close: plain('Back', 24),
+    blocks: parts.blocks,
+  };
+}
+
+/** A field of a form. Its block and its element get the same ID, by which `textIn` and `chosenIn` find its value. */
+function field(id: string, label: string, element: InputBlock['element'], hint?: string): InputBlock {
+  return {
+    type: 'input',
+    block_id: id,
+    label: plain(label, 150),
+    ...(hint !== undefined && { hint: plain(hint, 150) }),
+    element: { ...element, action_id: id },
+  };
+}
+
 export const RUN_MODAL = { callback: 'keybuzz_home_run', module: 'module', how: 'how' } as const;
 export type RunKind = 'deploy' | 'failover';
 
@@ -18,46 +47,36 @@ function option(text: string, value: string): PlainTextOption {
 
 /** A field to choose a module from; at most the hundred that Slack takes. */
 function moduleField(names: readonly string[]): InputBlock {
-  return {
-    type: 'input',
-    block_id: RUN_MODAL.module,
-    label: plain('Module', 150),
-    hint: plain('Progress appears in the ops channel', 150),
-    element: {
+  return field(
+    RUN_MODAL.module,
+    'Module',
+    {
       type: 'static_select',
-      action_id: RUN_MODAL.module,
       options: names.slice(0, 100).map((name) => option(name, name.slice(0, 75))),
     },
-  };
+    'Progress appears in the ops channel',
+  );
 }
 
 function howField(): InputBlock {
   const options = Object.entries(HOW_LABELS).map(([value, label]) => option(label, value));
   const [only] = options;
-  return {
-    type: 'input',
-    block_id: RUN_MODAL.how,
-    label: plain('What should happen?', 150),
-    element: {
-      type: 'radio_buttons',
-      action_id: RUN_MODAL.how,
-      options,
-      ...(only === undefined ? {} : { initial_option: only }),
-    },
-  };
+  return field(RUN_MODAL.how, 'What should happen?', {
+    type: 'radio_buttons',
+    options,
+    ...(only === undefined ? {} : { initial_option: only }),
+  });
 }
 
 /** Asks what to deploy or fail over. `kind` is all it carries: who may do it is decided when the answer comes. */
 export function runModal(kind: RunKind, modules: readonly string[]): ModalView {
-  return {
-    type: 'modal',
-    callback_id: RUN_MODAL.callback,
-    private_metadata: kind,
-    title: plain(kind === 'deploy' ? 'Deploy a module' : 'Fail over a service', 24),
-    submit: plain('Start', 24),
-    close: plain('Back', 24),
+  return form({
+    callback: RUN_MODAL.callback,
+    metadata: kind,
+    title: kind === 'deploy' ? 'Deploy a module' : 'Fail over a service',
+    submit: 'Start',
     blocks: [moduleField(modules), ...(kind === 'deploy' ? [howField()] : [])],
-  };
+  });
 }
 
 /** The command that a filled-in form stands for; a sentence for the person, and the field it is about, when it can't be. */
@@ -65,7 +84,7 @@ export function readRunForm(
   kind: string,
   given: { module: string; how: string },
   modules: readonly string[],
-): { command: string } | { problem: string; field: string } {
+): FormResult {
   if (kind !== 'deploy' && kind !== 'failover') return { problem: 'Open the form again', field: RUN_MODAL.module };
   if (!modules.includes(given.module)) return { problem: 'Choose one of the modules', field: RUN_MODAL.module };
   if (kind === 'failover' || given.how === 'run') return { command: `${kind} ${given.module}` };
@@ -80,29 +99,25 @@ export const REASON_CHARS_MAX = 1500;
 
 /** Asks why. `runId` is all it carries: who may reject is decided when the answer comes. */
 export function rejectModal(runId: string): ModalView {
-  return {
-    type: 'modal',
-    callback_id: REJECT_MODAL.callback,
-    private_metadata: runId,
-    title: plain('Reject the run', 24),
-    submit: plain('Reject', 24),
-    close: plain('Back', 24),
+  return form({
+    callback: REJECT_MODAL.callback,
+    metadata: runId,
+    title: 'Reject the run',
+    submit: 'Reject',
     blocks: [
-      {
-        type: 'input',
-        block_id: REJECT_MODAL.reason,
-        label: plain(`Why do you reject ${runId}?`, 150),
-        hint: plain('Visible to everyone in the channel', 150),
-        element: {
+      field(
+        REJECT_MODAL.reason,
+        `Why do you reject ${runId}?`,
+        {
           type: 'plain_text_input',
-          action_id: REJECT_MODAL.reason,
           multiline: true,
           max_length: REASON_CHARS_MAX,
           focus_on_load: true,
         },
-      },
+        'Visible to everyone in the channel',
+      ),
     ],
-  };
+  });
 }
 
 export const SILENCE_MODAL = {
@@ -115,34 +130,27 @@ const SILENCE_REASON_CHARS_MAX = 500;
 
 /** Asks until when, and why. `alert` is all it carries: who may silence is decided when the answer comes. */
 export function silenceModal(alert: string, nowMs: number): ModalView {
-  return {
-    type: 'modal',
-    callback_id: SILENCE_MODAL.callback,
-    private_metadata: alert,
-    title: plain('Silence alerts', 24),
-    submit: plain('Silence', 24),
-    close: plain('Back', 24),
+  return form({
+    callback: SILENCE_MODAL.callback,
+    metadata: alert,
+    title: 'Silence alerts',
+    submit: 'Silence',
     blocks: [
-      {
-        type: 'input',
-        block_id: SILENCE_MODAL.until,
-        label: plain('Silence until', 150),
-        hint: plain('In your time zone, at most 30 days ahead', 150),
-        element: {
+      field(
+        SILENCE_MODAL.until,
+        'Silence until',
+        {
           type: 'datetimepicker',
-          action_id: SILENCE_MODAL.until,
           initial_date_time: Math.ceil(nowMs / 3_600_000 + 3) * 3600,
         },
-      },
+        'In your time zone, at most 30 days ahead',
+      ),
       {
-        type: 'input',
+        ...field(SILENCE_MODAL.reason, 'Reason', { type: 'plain_text_input', max_length: SILENCE_REASON_CHARS_MAX }),
         optional: true,
-        block_id: SILENCE_MODAL.reason,
-        label: plain('Reason', 150),
-        element: { type: 'plain_text_input', action_id: SILENCE_MODAL.reason, max_length: SILENCE_REASON_CHARS_MAX },
       },
     ],
-  };
+  });
 }
 
 /** The command that a filled-in form stands for; a sentence for the person when it can't be. */
@@ -150,7 +158,7 @@ export function readSilenceForm(
   alert: string,
   given: { untilSeconds: number; reason: string },
   nowMs: number,
-): { command: string } | { problem: string } {
+): FormResult {
   if (!/^[a-z0-9][a-z0-9-]{0,50}$/.test(alert)) return { problem: 'Open the form again' };
   const untilMs = given.untilSeconds * 1000;
   if (!Number.isFinite(untilMs) || untilMs <= nowMs) return { problem: 'Choose a time in the future' };
@@ -180,32 +188,23 @@ export function confirmModal(
   const { approval } = state;
   const isLast = (approval?.given.length ?? 0) + 1 >= (approval?.needed ?? 1);
   const name = nameToConfirm(state);
-  const input = (id: string, label: string, maxLength: number): InputBlock => ({
-    type: 'input',
-    block_id: id,
-    label: plain(label, 150),
-    element: { type: 'plain_text_input', action_id: id, max_length: maxLength },
-  });
-  return {
-    type: 'modal',
-    callback_id: CONFIRM_MODAL.callback,
-    private_metadata: `${value} ${name}`.trim(),
-    title: plain(`${start}?`, 24),
-    submit: plain(isLast ? start : 'Approve', 24),
-    close: plain('Back', 24),
+  const input = (id: string, label: string, maxLength: number) =>
+    field(id, label, { type: 'plain_text_input', max_length: maxLength });
+  return form({
+    callback: CONFIRM_MODAL.callback,
+    metadata: `${value} ${name}`.trim(),
+    title: `${start}?`,
+    submit: isLast ? start : 'Approve',
     blocks: [
       ...slackMessage(confirmMessage(viewRun(state), isUnreviewed)).blocks,
       ...(name === '' ? [] : [input(CONFIRM_MODAL.name, `Type ${name} to confirm`, 40)]),
       ...(needsCode ? [input(CONFIRM_MODAL.code, 'One-time code from your authenticator app', 20)] : []),
     ],
-  };
+  });
 }
 
 /** The approval that the filled-in form stands for, or why it can't be. `code` is undefined if the form has no such field. */
-export function readConfirmForm(
-  metadata: string,
-  given: { name: string; code: string | undefined },
-): { command: string } | { problem: string; field?: string } {
+export function readConfirmForm(metadata: string, given: { name: string; code: string | undefined }): FormResult {
   const [run = '', approval = '', name = ''] = metadata.split(' ');
   const code = given.code?.replace(/\s+/g, '');
   if (given.name.trim().toLowerCase() !== name.toLowerCase()) return { problem: `Type ${line(name, 40)}` };

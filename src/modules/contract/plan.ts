@@ -331,6 +331,11 @@ export function isChange(step: Step): boolean {
   return isScript(step) ? step.mode === 'change' : 'places' in step;
 }
 
+/** True for a run whose plan has a change, unless the run only shows that plan. */
+export function appliesChanges({ plan, previewOnly }: { plan: Plan; previewOnly: boolean }): boolean {
+  return !previewOnly && plan.steps.some(isChange);
+}
+
 /** True for a change, and also for a step that has no preview but does more than read, such as a test write. */
 export function hasEffect(step: Step): boolean {
   return isChange(step) || step.risk !== 'none';

@@ -49,6 +49,11 @@ export function paragraph(...lines: readonly Text[]): Part[] {
   return filled.length === 0 ? [] : [{ kind: 'lines', lines: filled }];
 }
 
+/** A line of small print. */
+export function smallPrint(text: Text): Part {
+  return { kind: 'note', text };
+}
+
 /** The message for one person, without the buttons that they may not use. */
 export function messageFor(message: Message, mayUse: (command: string) => boolean): Message {
   const { actions = [], parts = [] } = message;

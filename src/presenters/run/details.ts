@@ -1,27 +1,26 @@
 import { count, formatDuration } from '../../core/text.ts';
-import { hasTouched } from '../../jobs/run/next-action.ts';
+import { hasTouched, isFailedOrUnknown } from '../../jobs/run/next-action.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
 import type { StepState } from '../../jobs/run/state.ts';
 import { listTurns, type Turn } from '../../jobs/run/turns.ts';
 import { isRolling } from '../../modules/contract/plan.ts';
-import { paragraph, type Message } from '../message/message.ts';
+import { paragraph, smallPrint, type Message } from '../message/message.ts';
 import { bold, code, person, say, time, type Text } from '../message/rich-text.ts';
 import { checklistMessage } from './checklist-message.ts';
 import { planMessage } from './plan.ts';
 import { runMessage } from './messages.ts';
-import { STATUS_WORDS } from './progress.ts';
+import { STATUS_WORDS, stepMs } from './progress.ts';
 import { TURN_WORDS } from './rolling.ts';
 import type { RunView } from './view.ts';
 
 function stepRow(step: StepState): Text[] {
-  const { title, status, startedAt = '', endedAt = '', hosts } = step;
-  const lastedMs = Date.parse(endedAt) - Date.parse(startedAt);
-  const bad = hosts.filter((host) => host.status === 'failed' || host.status === 'unknown').map(({ reason }) => reason);
+  const { title, status, hosts } = step;
+  const lastedMs = stepMs(step);
   return [
     [title],
     [STATUS_WORDS[status]],
     [Number.isNaN(lastedMs) ? '' : formatDuration(lastedMs)],
-    [bad[0] ?? step.reason],
+    [hosts.find(isFailedOrUnknown)?.reason ?? step.reason],
   ];
 }
 
@@ -64,7 +63,7 @@ export function runDetails(state: RunView, events: readonly RunEvent[]): Message
         : { kind: 'table', columns: ['STEP', 'STATUS', 'TIME', ''], rows: state.steps.map(stepRow) },
       ...paragraph([bold('Log')]),
       { kind: 'table', columns: ['', 'AT', 'EVENT', ''], rows: shown.map(eventRow) },
-      { kind: 'note', text: say`Newest hash of the log: ${code(state.head.slice(0, 12))}` },
+      smallPrint(say`Newest hash of the log: ${code(state.head.slice(0, 12))}`),
     ],
   };
 }

@@ -2,7 +2,7 @@ import { isPassing, type CheckResult } from '../../modules/contract/checks.ts';
 import { mainSteps, measured, plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { listNames } from '../../core/text.ts';
-import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
+import { paragraph, smallPrint, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, say, type Text } from '../message/rich-text.ts';
 import type { Report, RunView } from './view.ts';
 import { doneMessage } from './messages.ts';
@@ -68,9 +68,7 @@ function measuredReport(state: RunView, claim: Claim): Report | undefined {
   const parts: Part[] = [
     { kind: 'facts', facts },
     ...paragraph(...describeLeftovers(state)),
-    ...(endpoints.length === 0
-      ? []
-      : [{ kind: 'note', text: [`Measured with test writes through ${listNames(endpoints)}`] } as const]),
+    ...(endpoints.length === 0 ? [] : [smallPrint([`Measured with test writes through ${listNames(endpoints)}`])]),
   ];
   const lost = found.find(({ check }) => check === 'lost-writes');
   const isSlow = outage.answer !== 'pass';

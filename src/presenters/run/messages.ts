@@ -13,7 +13,7 @@ import { ENROLL_ALL, type Action } from '../message/actions.ts';
 import { leftOutModules } from './adoption.ts';
 import { remedyActions } from './remedy-actions.ts';
 import { changeCount } from './changes.ts';
-import { paragraph, type Message, type Part } from '../message/message.ts';
+import { paragraph, smallPrint, type Message, type Part } from '../message/message.ts';
 import { addressee, bold, code, join, person, quoted, say, time, type Text } from '../message/rich-text.ts';
 import {
   cleanupLines,
@@ -49,7 +49,7 @@ export function footer(state: RunState): Part {
     ...(breakGlass === undefined ? [] : [say`without approval: ${breakGlass.reason}`]),
     [code(runId)],
   ];
-  return { kind: 'note', text: join(parts, ' · ') };
+  return smallPrint(join(parts, ' · '));
 }
 
 function cancelAction(state: RunView): Action[] {

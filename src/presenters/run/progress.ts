@@ -1,4 +1,4 @@
-import { hasTouched } from '../../jobs/run/next-action.ts';
+import { hasTouched, isFailedOrUnknown } from '../../jobs/run/next-action.ts';
 import { listEarlyCleanUps, mainSteps } from '../../jobs/run/results.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
 import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
@@ -58,7 +58,7 @@ export function stepDetail({ hosts }: StepState): string {
   if (hosts.length === 0) return '';
   const done = hosts.filter(({ status }) => status === 'ok').length;
   const named = hosts
-    .filter(({ status, progress }) => status === 'failed' || status === 'unknown' || progress !== undefined)
+    .filter((host) => isFailedOrUnknown(host) || host.progress !== undefined)
     .filter(({ status }) => status !== 'ok')
     .slice(0, 3)
     .map(({ host, status, progress }) => `${host}: ${status === 'running' ? (progress?.text ?? '') : status}`);
@@ -70,23 +70,22 @@ export function runningDetail({ hosts }: StepState): string {
   return hosts.find(({ status }) => status === 'running')?.progress?.text ?? '';
 }
 
-/** Milliseconds between two ISO times; 0 while one is missing. */
-function lengthMs(from: string | undefined, to: string | undefined): number {
-  return from === undefined || to === undefined ? 0 : Date.parse(to) - Date.parse(from);
+/** How long a step has taken, in ms. It is NaN until the step has ended. */
+export function stepMs({ startedAt = '', endedAt = '' }: StepState): number {
+  return Date.parse(endedAt) - Date.parse(startedAt);
 }
 
 /** How long the run worked, without waiting for approval, locks or people. */
 export function workMs({ steps }: Pick<RunState, 'steps'>): number {
-  return steps.reduce((sum, { startedAt, endedAt }) => sum + Math.max(0, lengthMs(startedAt, endedAt)), 0);
+  return steps.map(stepMs).reduce((sum, ms) => (ms > 0 ? sum + ms : sum), 0);
 }
 
 /** A line for each clean-up step that ran early, because a step before it did not finish. */
 export function cleanupLines(state: RunState): Text[] {
   return listEarlyCleanUps(state).map((step) => {
-    const bad = step.hosts.find(({ status }) => status === 'failed' || status === 'unknown');
+    const bad = step.hosts.find(isFailedOrUnknown);
     if (step.status === 'ok') return say`Clean-up done: ${step.title}`;
-    if (bad === undefined && step.status !== 'failed' && step.status !== 'unknown')
-      return say`Cleaning up: ${step.title}`;
+    if (bad === undefined && !isFailedOrUnknown(step)) return say`Cleaning up: ${step.title}`;
     return say`Clean-up failed: ${step.title}. ${bad?.reason ?? step.reason}`;
   });
 }
