@@ -3,11 +3,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import ts from 'typescript';
-import { planEnroll, planForceUnlock, planRequest } from '../src/commands/planning/plan.ts';
+import { planEnroll, planForceUnlock } from '../src/commands/planning/plan.ts';
 import { planReboot } from '../src/commands/planning/reboot.ts';
 import { loadInventory } from '../src/inventory/index.ts';
 import { listVerbs } from '../src/modules/contract/module.ts';
 import { MODULES } from '../src/modules/index.ts';
+import { planRequest } from './commands/plans.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 

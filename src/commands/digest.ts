@@ -1,7 +1,7 @@
 import type { MonitoredEngine } from '../monitoring/index.ts';
-import type { Inventory } from '../inventory/index.ts';
-import { listCheckedHosts, type Module } from '../modules/contract/module.ts';
+import { listCheckedHosts } from '../modules/contract/module.ts';
 import { buildDigest, type Digest } from '../presenters/digest.ts';
+import type { PlanSources } from './planning/stages.ts';
 import { viewRun } from './verbs/index.ts';
 
 /** Reading a run means reading its log. */
@@ -10,7 +10,7 @@ const RUNS_READ_MAX = 100;
 /** The current digest, from stored results alone. Throws ExternalError when Redis is unreachable. */
 export async function gatherDigest(
   engine: Pick<MonitoredEngine, 'alerts' | 'runs' | 'unreviewed' | 'digests' | 'nowMs'>,
-  { modules, inventory }: { modules: readonly Module[]; inventory: Inventory },
+  { modules, inventory }: PlanSources,
 ): Promise<Digest> {
   const { alerts, digests } = engine;
   const [proofs, latestResults, monitored, subjects] = await Promise.all([

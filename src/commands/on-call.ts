@@ -1,15 +1,11 @@
 import { join, person, type Text } from '../presenters/message/rich-text.ts';
-import type { RequestContext } from './policy/request-context.ts';
+import type { PlanSources } from './planning/stages.ts';
 import { mayRun, type Actor } from './policy/rules.ts';
 import { isSlackGroup, peopleAmong, type Policy } from './policy/schema.ts';
 import { requestOnAlert } from './verbs/alerts.ts';
 
 /** Whom an unacknowledged alert mentions: those in `alerts.onCall`, or else everybody who may acknowledge it. */
-export function findOnCall(
-  policy: Policy,
-  subject: string,
-  sources: Pick<RequestContext, 'modules' | 'inventory'>,
-): Text {
+export function findOnCall(policy: Policy, subject: string, sources: PlanSources): Text {
   const { onCall } = policy.alerts;
   const isOnCall = (actor: Actor) =>
     onCall === undefined

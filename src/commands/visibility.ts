@@ -2,13 +2,13 @@ import { join, person as personPart, type Text } from '../presenters/message/ric
 import type { Approvers } from '../presenters/run/plan.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import type { PlanSources } from './planning/plan.ts';
-import { howToBeMapped, isSelfAllowed, mayRun, needsCode, personOfSlack } from './policy/rules.ts';
+import { howToBeMapped, isSelfAllowed, needsCode, personOfSlack } from './policy/rules.ts';
 import { approversOfRun, maySeeRun } from './policy/run-rights.ts';
 import type { Policy } from './policy/schema.ts';
-import { requestOnAlert } from './verbs/alerts.ts';
+import { maySeeAlert } from './verbs/alerts.ts';
 import { mayUse } from './verbs/help.ts';
 import { buildGrammar, findVerb } from './verbs/index.ts';
-import { statusRequests } from './verbs/status.ts';
+import { listVisibleModules } from './verbs/status.ts';
 
 /** A Slack user, as events identify them. */
 export interface SlackUser {
@@ -38,9 +38,10 @@ export interface Rights {
 /** Returns what the policy lets this Slack user see and use. */
 export function findRights(policy: Policy, { userId, teamId, homeTeam }: SlackUser, sources: PlanSources): Rights {
   const actor = personOfSlack(policy, userId, teamId, homeTeam);
+  const viewer = { ...sources, policy, actor };
   return {
-    listModules: () => statusRequests(policy, actor, sources).map(({ module }) => module),
-    maySeeAlert: (subject) => mayRun(policy, actor, requestOnAlert('alerts', subject, sources)).isAllowed,
+    listModules: () => listVisibleModules(viewer).map(({ name }) => name),
+    maySeeAlert: (subject) => maySeeAlert(viewer, subject),
     maySeeRun: (run) => maySeeRun(policy, actor, run).isAllowed,
     mayDecide: (run) => run.approval?.decision === 'pending' && missingApprovers(policy, run).includes(actor.person.id),
     mayUse(command) {

@@ -1,7 +1,7 @@
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hashPlan, planRequest, type ModuleRequest } from '../../src/commands/planning/plan.ts';
+import { hashPlan, type ModuleRequest } from '../../src/commands/planning/plan.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory, getSshPort, type Inventory, type Platform } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type RunState } from '../../src/jobs/index.ts';
@@ -11,6 +11,7 @@ import type { Module } from '../../src/modules/contract/module.ts';
 import { highestRisk } from '../../src/modules/contract/plan.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
+import { planRequest } from '../commands/plans.ts';
 import { freshPrefix, startRedis } from '../helpers/redis.ts';
 import { ANDRE, OLGA } from '../helpers/runs.ts';
 import { withRealHashes } from '../modules/operations.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSite, type Site } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
-import { hashPlan, planRequest, type ModuleRequest } from '../../src/commands/planning/plan.ts';
+import { hashPlan, type ModuleRequest } from '../../src/commands/planning/plan.ts';
 import { gateFor } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
@@ -14,6 +14,7 @@ import { startMonitoringWorker, type MonitoringWorkerSettings } from '../../src/
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { withRealHashes } from '../modules/operations.ts';
+import { planRequest } from '../commands/plans.ts';
 import { freshPrefix, type PrivateRedis } from './redis.ts';
 import { ANDRE, OLGA } from './runs.ts';
 

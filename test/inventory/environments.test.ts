@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { createExecute, viewRun } from '../../src/commands/index.ts';
-import { planRequest } from '../../src/commands/planning/plan.ts';
 import { assessServers } from '../../src/hetzner/server-checks.ts';
 import type { ServerResponse } from '../../src/hetzner/schemas.ts';
 import { parseInventory, select, type Inventory } from '../../src/inventory/index.ts';
@@ -9,6 +8,7 @@ import { MODULES } from '../../src/modules/index.ts';
 import { describeCloud } from '../../src/modules/lb/balancers.ts';
 import { replyMessage } from '../../src/presenters/reply-messages.ts';
 import { fakeEngine, hashScript, inventory as production, policy } from '../commands/fakes.ts';
+import { planRequest } from '../commands/plans.ts';
 
 const STAGING = `
 staging,,k8s-worker-06,10.0.0.115,worker-06.staging.example,root,k3s,k3s,worker,k3s-node,non,

@@ -1,5 +1,5 @@
 import { planRestore, planWithSource } from '../../src/commands/planning/backups.ts';
-import { planEnroll, planRequest, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
+import { planEnroll, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
 import { planReboot } from '../../src/commands/planning/reboot.ts';
 import { planUpdate } from '../../src/commands/planning/rolling.ts';
 import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
@@ -8,6 +8,7 @@ import { listVerbs, type Module } from '../../src/modules/contract/module.ts';
 import type { Plan } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
+import { planRequest } from '../commands/plans.ts';
 import { inventory as withOffSite } from './backup/store.ts';
 
 const ADOPTABLE = MODULES.filter(({ adoption }) => adoption !== undefined).map(({ name }) => name);

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { planRequest as planOfCommand, type ModuleRequest } from '../../src/commands/planning/plan.ts';
+import type { ModuleRequest } from '../../src/commands/planning/plan.ts';
 import { planReboot } from '../../src/commands/planning/reboot.ts';
 import { hashJson } from '../../src/core/hash.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
@@ -12,6 +12,7 @@ import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { openLog } from '../../src/jobs/store/run-log.ts';
 import type { Plan } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { planRequest as planOfCommand } from '../commands/plans.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
 import { changeStep, OLGA, buildPlan } from '../helpers/runs.ts';
 

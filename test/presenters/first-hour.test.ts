@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
-import { planRequest } from '../../src/commands/planning/plan.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
 import { createBase } from '../../src/modules/base/index.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
@@ -12,6 +11,7 @@ import { changeCount } from '../../src/presenters/run/changes.ts';
 import { describeRisk } from '../../src/presenters/run/plan.ts';
 import { statusMessage } from '../../src/presenters/status-message.ts';
 import { inventory } from '../commands/fakes.ts';
+import { planRequest } from '../commands/plans.ts';
 
 describe('status base', () => {
   const failed: CheckResult[] = [

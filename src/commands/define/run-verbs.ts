@@ -7,7 +7,7 @@ import type { Message } from '../../presenters/message/message.ts';
 import type { Presenter, RunView } from '../../presenters/run/view.ts';
 import { format } from '../grammar/format.ts';
 import type { Args } from '../grammar/spec.ts';
-import type { Command, PlannedRun } from '../planning/plan.ts';
+import type { Command, PlannedRun, Traits } from '../planning/plan.ts';
 import { prepareRun } from './start-run.ts';
 import { verb, type CommandContext, type Definition, type Flags, type NONE } from './verb.ts';
 import type { Parameters, Permitted, Verb } from './verb.ts';
@@ -20,7 +20,7 @@ interface RunDefinition<P extends Parameters, F extends Flags, Shown> extends Om
    * Builds the plan, without side effects. Throws CommandError for an invalid request, and ConfigError when the
    * inventory lacks hosts.
    */
-  plan: (args: Args<P, F>, context: CommandContext, command: Command) => Planned | Promise<Planned>;
+  plan: (args: Args<P, F>, context: CommandContext, command: Command, traits?: Traits) => Planned | Promise<Planned>;
   /**
    * Chooses another presenter for some forms of the command, such as `status <app>`. It must decide by the plan alone,
    * because it is also called for stored runs, even for those of older versions.
@@ -32,12 +32,13 @@ function runVerb<P extends Parameters, F extends Flags>(
   { plan, variant, ...definition }: RunDefinition<P, F, Presenter>,
   presenter: Presenter,
 ): Verb {
-  const { name, risk } = definition;
+  const { name, risk, traits } = definition;
   const descriptor: Verb = verb<P, F>({
     policy: [{ name, grantedBy: 'rules', approval: risk === 'none' ? 'never' : 'by risk' }],
     ...definition,
     async prepare(context, args) {
-      const planned = await plan(args, context, { verb: name, title: format({ ...descriptor, flags: {} }, args) });
+      const title = format({ ...descriptor, flags: {} }, args);
+      const planned = await plan(args, context, { verb: name, title }, traits);
       return 'plan' in planned ? prepareRun(context, planned, descriptor, args) : planned;
     },
   });
@@ -48,9 +49,9 @@ function runVerb<P extends Parameters, F extends Flags>(
 export function changeVerb<P extends Parameters = typeof NONE, F extends Flags = typeof NONE>(
   definition: RunDefinition<P, F, Presenter> & Presenter,
 ): Verb {
-  const plan: typeof definition.plan = async (args, context, command) => {
+  const plan: typeof definition.plan = async (args, context, ...rest) => {
     const modules = withAdopted(context.modules, await context.engine.adopted());
-    return definition.plan(args, { ...context, modules }, command);
+    return definition.plan(args, { ...context, modules }, ...rest);
   };
   return runVerb({ ...definition, plan }, definition);
 }

@@ -1,7 +1,7 @@
 import { count } from '../../core/text.ts';
 import type { Origin, StartRequest } from '../../jobs/run/events.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import { isChange, type Plan } from '../../modules/contract/plan.ts';
+import { appliesChanges, isChange, type Plan } from '../../modules/contract/plan.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { format } from '../grammar/format.ts';
 import type { Values } from '../grammar/spec.ts';
@@ -73,8 +73,7 @@ export async function prepareRun(
     return { ...granted, needs: { approvals: 0, sentence }, run };
   }
   const run = () => startRun(context, request);
-  const isProposed = isProposal(context.actor, request);
-  if (!isProposed && (request.previewOnly || !plan.steps.some(isChange))) return { ...granted, run };
+  if (!appliesChanges(request) && !isProposal(context.actor, request)) return { ...granted, run };
   await refuseWhileFrozen(context, text, 'break-glass' in command.flags);
   return { ...granted, needs: approvalsNeeded(context, plan), run };
 }

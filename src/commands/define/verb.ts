@@ -4,6 +4,7 @@ import type { Reply } from '../../presenters/reply.ts';
 import type { Presenter } from '../../presenters/run/view.ts';
 import type { Grammar } from '../grammar/parse.ts';
 import type { Args, Flag, Parameter, Spec, Values } from '../grammar/spec.ts';
+import type { Traits } from '../planning/plan.ts';
 import { refuseUnlisted, type Granted, type RequestContext } from '../policy/request-context.ts';
 import type { PolicyVerb } from '../policy/schema.ts';
 
@@ -46,6 +47,8 @@ export interface Verb extends Spec {
   steers?: true;
   /** Without arguments the command only reads, and then needs the right to the command of this name instead. */
   readsAs?: string;
+  /** For a command that runs an operation of a module: see `planOperation`. */
+  traits?: Traits;
   /** Chooses the presenter for a run of the command. Only `readVerb` and `changeVerb` set it. */
   presenterOf?: (plan: Plan) => Presenter;
   /**

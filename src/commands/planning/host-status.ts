@@ -1,4 +1,4 @@
-import { findOrchestrator, select } from '../../inventory/index.ts';
+import { findOrchestrator } from '../../inventory/index.ts';
 import { BACKUP } from '../../modules/backup/index.ts';
 import { listSources } from '../../modules/backup/sources.ts';
 import { hostsOfModule, type Module } from '../../modules/contract/module.ts';
@@ -6,23 +6,13 @@ import type { Plan } from '../../modules/contract/plan.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import type { PlannedRun } from './plan.ts';
+import { findServingRoles } from './roles.ts';
 import { buildStage, planOfStages, type PlanSources } from './stages.ts';
-
-/** By module, the name of the role in which the host serves it. */
-function findRoles(name: string, { inventory, modules }: PlanSources): Record<string, string> {
-  const hosts = select(inventory, { name });
-  const roles = modules.flatMap((module) =>
-    Object.entries(module.roles ?? {})
-      .filter(([, role]) => role.ports !== undefined && select({ hosts }, role.hosts).length > 0)
-      .map(([role]) => [module.name, role] as const),
-  );
-  return Object.fromEntries(roles);
-}
 
 /** Checks a host, its services, the modules that it serves and its backup, as far as the person may see them. */
 export function planHostStatus(host: string, sources: PlanSources, isAllowed: (plan: Plan) => boolean): PlannedRun {
   const { inventory, modules } = sources;
-  const roles = findRoles(host, sources);
+  const roles = findServingRoles(host, sources);
   const source = listSources(modules, inventory).find(({ hosts }) => hosts.some(({ name }) => name === host))?.name;
   const names = ['base', SERVICES_MODULE, ...Object.keys(roles), ...(source === undefined ? [] : [BACKUP])];
   const related = modules.filter(

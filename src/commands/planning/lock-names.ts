@@ -1,6 +1,5 @@
-import type { Inventory } from '../../inventory/index.ts';
-import type { Module } from '../../modules/contract/module.ts';
 import type { AccessRequest } from '../policy/rules.ts';
+import type { PlanSources } from './stages.ts';
 
 /**
  * What the policy must allow for a command on a lock: work on the module of that name, or else on the only module that
@@ -9,7 +8,7 @@ import type { AccessRequest } from '../policy/rules.ts';
 export function requestOnLock(
   verb: string,
   lock: string,
-  { modules, inventory }: { modules: readonly Module[]; inventory: Inventory },
+  { modules, inventory }: PlanSources,
 ): AccessRequest & { module: string } {
   const named = modules.filter(({ name, locks }) => name === lock && locks.includes(lock));
   const owners = named.length > 0 ? named : modules.filter(({ locks }) => locks.includes(lock));

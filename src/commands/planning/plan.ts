@@ -24,6 +24,9 @@ export interface PlannedRun {
 /** The command that a plan is made for: its name, and its text without flags. */
 export type Command = Pick<Plan, 'title' | 'verb'>;
 
+/** What a command says about its plans for one module. */
+export type Traits = Pick<Plan, 'isInstallation' | 'isRefusable'>;
+
 /** A command for one module or for all of them. */
 export interface ModuleRequest {
   /** `status`, `plan`, or one of the module's operations. */
@@ -100,7 +103,7 @@ function stepsFor(verb: string, request: ModuleRequest, module: Module, sources:
  * exactly the plan of `deploy redis`. Throws CommandError when the module lacks the verb, ConfigError when the
  * inventory lacks hosts.
  */
-export function planRequest(request: ModuleRequest, sources: PlanSources): PlannedRun {
+export function planRequest(request: ModuleRequest, sources: PlanSources, traits: Traits = {}): PlannedRun {
   const { verb: requested, override, emergency, target = '' } = request;
   const preview = requested === 'plan' ? { previewOnly: true as const } : {};
   if (request.module === ALL) {
@@ -123,15 +126,12 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
     module: module.name,
     steps,
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
-    ...(verb === 'deploy' || verb === 'migrate' ? { isInstallation: true } : {}),
-    ...(['failover', 'drill', 'adopt', 'repair'].includes(verb) || isRepair ? { isRefusable: true } : {}),
+    ...traits,
     ...(verb === 'repair' ? { repairTarget: target } : {}),
-    ...(isRepair ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } } : {}),
+    ...(isRepair && { isRefusable: true, ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } }),
+    ...(override !== undefined && { override: { reason: override } }),
   };
-  return {
-    plan: override === undefined ? plan : { ...plan, override: { reason: override } },
-    ...preview,
-  };
+  return { plan, ...preview };
 }
 
 /** The plan that trusts a host's SSH key; for `all`, that of every host that has none, which only the worker knows. */

@@ -11,6 +11,8 @@ import { ALL } from '../grammar/spec.ts';
 import { locksOn, modulesOn } from './locks.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
 import { checksAround, rebootRequirement, rebootSteps, withLifeCycle } from './reboot.ts';
+import { modulesWithRole } from './roles.ts';
+import { planOfStages } from './stages.ts';
 
 /** For a download or an installation; a new kernel with modules that are built on the host takes longest. */
 const PACKAGES_SECONDS = 1800;
@@ -22,11 +24,6 @@ const REPLICATION_SECONDS = 300;
 const matches = (host: Host, selector: Selector) => select({ hosts: [host] }, selector).length > 0;
 
 const listRoles = ({ roles = {} }: Module): Role[] => Object.values(roles);
-
-/** The modules in which the host has a role, even if the inventory has too few hosts for KeyBuzz to check them. */
-function listClusters(host: Host, { modules }: PlanSources): Module[] {
-  return modules.filter((module) => listRoles(module).some(({ hosts }) => matches(host, hosts)));
-}
 
 function rebootIfNeeded(host: Host): Step[] {
   const unreachableFix = `If it hangs, use \`reboot ${host.name} --hard\`. Once it is back, resume the run.`;
@@ -61,7 +58,7 @@ function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
       },
       { name: hostServices.name, inputs: { ...inputs, ACTION: id, APPROVED: [] } },
     );
-  const clusters = listClusters(host, sources).filter((module) => modulesOn(host, sources).includes(module));
+  const clusters = modulesWithRole(host.name, sources).filter((module) => modulesOn(host, sources).includes(module));
   // Checking base would suppress its alerts for all hosts, for as long as any has its turn.
   const checks = [...clusters, hostServices].map((module) => checksAround(module, host, 'work'));
   const finalChecks = clusters.filter(({ leave }) => leave !== undefined).map((module) => finalCheck(module, host));
@@ -105,10 +102,9 @@ function planTurns(
   getInputs: (host: Host) => Inputs,
   sources: PlanSources,
 ): PlannedRun {
-  const locks = locksOn(hosts.flatMap((host) => modulesOn(host, sources)));
   const turns = hosts
     .map((host) => {
-      const modules = listClusters(host, sources).map(({ name }) => name);
+      const modules = modulesWithRole(host.name, sources).map(({ name }) => name);
       const alike = listAlike(host, sources.inventory).length > 1 ? [`${host.role}/${host.subrole}`] : [];
       // The same role and subrole count as a cluster here only outside of modules, so that no group is counted twice.
       const weight = Math.max(modules.length, alike.length);
@@ -132,14 +128,7 @@ function planTurns(
       };
       return { stage, steps };
     });
-  const plan: Plan = {
-    ...command,
-    module: hostServices.name,
-    steps: turns.flatMap(({ steps }) => steps),
-    stages: turns.map(({ stage }) => stage),
-    locks,
-  };
-  return { plan };
+  return { plan: { ...planOfStages(command, turns), module: hostServices.name } };
 }
 
 /** The hosts on which a module runs something. Throws ConfigError when the inventory lacks them. */

@@ -1,4 +1,3 @@
-import { select } from '../../inventory/index.ts';
 import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
 import {
@@ -14,24 +13,13 @@ import {
 } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
 import { modulesOn } from './locks.ts';
+import { findServingRoles, modulesWithRole } from './roles.ts';
 import type { PlanSources } from './stages.ts';
-
-/** The modules with a role on this host. With `isServing`, a module must also listen on a port there. */
-function listResidents(host: string, isServing: boolean, { inventory, modules }: PlanSources): string[] {
-  const hosts = select(inventory, { name: host });
-  return modules
-    .filter(({ roles = {} }) =>
-      Object.values(roles).some(
-        (role) => (!isServing || role.ports !== undefined) && select({ hosts }, role.hosts).length > 0,
-      ),
-    )
-    .map(({ name }) => name);
-}
 
 /** The modules that depend on a host, which a restart, a reboot or an update disturbs. */
 function listDisturbed(host: string, sources: PlanSources): string[] {
   const users = modulesOn({ name: host }, sources).filter(({ isPerHost }) => isPerHost !== true);
-  return [...users.map(({ name }) => name), ...listResidents(host, false, sources)];
+  return [...users, ...modulesWithRole(host, sources)].map(({ name }) => name);
 }
 
 /**
@@ -39,7 +27,7 @@ function listDisturbed(host: string, sources: PlanSources): string[] {
  * module only changes its own part of a shared host: its ports in HAProxy, or the apps in Kubernetes.
  */
 function listOwners(host: string, module: string, sources: PlanSources): string[] {
-  const serving = listResidents(host, true, sources);
+  const serving = Object.keys(findServingRoles(host, sources));
   return module === APPS_MODULE || serving.includes(module) ? [] : serving;
 }
 

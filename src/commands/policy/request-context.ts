@@ -61,6 +61,9 @@ export interface RequestContext extends Omit<ExecuteDeps, 'policy'> {
   caller: Caller;
 }
 
+/** The part of the context that decides what somebody may see. */
+export type Viewer = Pick<RequestContext, 'policy' | 'actor' | 'modules' | 'inventory'>;
+
 /** What somebody may do, and why: "deploy redis", "rule 2 allows it for operator". */
 export interface Granted {
   what: string;

@@ -157,25 +157,21 @@ export function interpret(sentence: Sentence, known: Known): Interpretation {
   if (intent === undefined) return { choices: [], isClear: false };
   const targets = findTargets(sentence, intent, known).flatMap((one) => narrowToRole(one, sentence, intent, known));
   const choices = listChoices(intent, targets, sentence, known);
+  /** Offers the remaining choices without running any. If none is left, it offers to check the targets. */
+  const offer = (limit: string | undefined, left: Choice[]): Interpretation => ({
+    limit,
+    choices: left.length > 0 ? left : listChoices(CHECK, targets, sentence, known),
+    isClear: false,
+  });
   const objection = findObjection(sentence);
   const harmless = choices.filter((choice) => isHarmless(choice, known));
-  if (objection !== undefined && harmless.length < choices.length) {
-    const offered = harmless.length > 0 ? harmless : listChoices(CHECK, targets, sentence, known);
-    return { limit: objection, choices: offered, isClear: false };
-  }
+  if (objection !== undefined && harmless.length < choices.length) return offer(objection, harmless);
   const timely = choices.filter((choice) => !dropsTime(choice, sentence, known));
   if (timely.length < choices.length) {
-    const limit = "KeyBuzz doesn't schedule changes. To restore to a time, use `--at`.";
-    return {
-      limit,
-      choices: timely.length > 0 ? timely : listChoices(CHECK, targets, sentence, known),
-      isClear: false,
-    };
+    return offer("KeyBuzz doesn't schedule changes. To restore to a time, use `--at`.", timely);
   }
   const limit = findLimit(intent, targets, sentence);
-  if (choices.length === 0 && targets.length > 0 && intent.ifNone === undefined) {
-    return { limit, choices: listChoices(CHECK, targets, sentence, known), isClear: false };
-  }
+  if (choices.length === 0 && targets.length > 0 && intent.ifNone === undefined) return offer(limit, []);
   const isUnderstood = !hasTypo && (!hasUnknownWord || (isQuestion && targets.length > 0));
   const isOneCluster = targets.length === 1 && targets.every((one) => one.module && listHosts(one, known).length > 0);
   const hasFavourite = choices.length === 1 || (intent.showsFirstNode === true && isOneCluster);

@@ -1,9 +1,9 @@
 import { APPS_MODULE, splitName } from '../../modules/contract/apps.ts';
-import { isChange } from '../../modules/contract/plan.ts';
+import { appliesChanges } from '../../modules/contract/plan.ts';
 import { APP_VERBS, mayRun } from '../policy/rules.ts';
-import { requestOnAlert } from '../verbs/alerts.ts';
+import { maySeeAlert } from '../verbs/alerts.ts';
 import { listVisible } from '../verbs/runs.ts';
-import { statusRequests } from '../verbs/status.ts';
+import { listVisibleModules } from '../verbs/status.ts';
 import type { CommandContext } from '../define/verb.ts';
 import type { Known } from './known.ts';
 
@@ -24,9 +24,9 @@ function mayKnowServices({ policy, actor, modules }: CommandContext, host: strin
 
 /** What exists and the person may know of, without runs, alerts and locks. Contacts no host. */
 export async function loadNames(context: CommandContext): Promise<Known> {
-  const { engine, policy, actor, grammar, modules, inventory } = context;
+  const { engine, grammar, modules, inventory } = context;
   const [apps, latest] = await Promise.all([engine.knownNames(APPS_MODULE), engine.alerts.latestResults()]);
-  const visible = statusRequests(policy, actor, context).map(({ module }) => module);
+  const visible = listVisibleModules(context).map(({ name }) => name);
   const servicesByHost = latest
     .flatMap(({ results }) => results)
     .flatMap(({ services = {} }) => Object.entries(services));
@@ -45,10 +45,10 @@ export async function loadNames(context: CommandContext): Promise<Known> {
 
 /** The same with the locks, and with the runs and alerts that the person may see. */
 export async function loadKnown(context: CommandContext): Promise<Known> {
-  const { engine, policy, actor } = context;
+  const { engine } = context;
   const listChanges = async (openOnly: boolean) => {
     const runs = listVisible(context, await engine.runs({ limit: RUNS_SEARCHED, openOnly, changesOnly: true }));
-    return runs.filter(({ plan, previewOnly }) => !previewOnly && plan.steps.some(isChange));
+    return runs.filter(appliesChanges);
   };
   const [names, open, recent, alerts, locks] = await Promise.all([
     loadNames(context),
@@ -60,7 +60,7 @@ export async function loadKnown(context: CommandContext): Promise<Known> {
   return {
     ...names,
     runs: [...open, ...recent.filter(({ status }) => status === 'ended').slice(0, ENDED_RUNS_MAX)],
-    alerts: alerts.filter(({ subject }) => mayRun(policy, actor, requestOnAlert('alerts', subject, context)).isAllowed),
+    alerts: alerts.filter(({ subject }) => maySeeAlert(context, subject)),
     locks: locks.map(({ lock }) => lock),
   };
 }

@@ -8,7 +8,7 @@ import { verb, type Permitted } from '../define/verb.ts';
 import { secondsUntil } from '../grammar/durations.ts';
 import { ALERT, optional, REASON } from '../grammar/parameters.ts';
 import type { PlanSources } from '../planning/plan.ts';
-import { authorise, type RequestContext } from '../policy/request-context.ts';
+import { authorise, type RequestContext, type Viewer } from '../policy/request-context.ts';
 import { mayRun, onAnyModule, type AccessRequest } from '../policy/rules.ts';
 
 /** While one of these is open, a module may be down without an alert of its own. So whoever may see any alert sees them. */
@@ -20,6 +20,11 @@ export function requestOnAlert(name: string, alert: string, { modules, inventory
   if (name === 'alerts' && SHARED_SUBJECTS.includes(subject)) return onAnyModule(name);
   const module = modules.find((one) => one.name === alert || one.name === subject);
   return { verb: name, module: module?.name ?? '', targets: module ? hostsOfModule(module, inventory) : [] };
+}
+
+/** Whether the person may see the alerts of this subject. */
+export function maySeeAlert(viewer: Viewer, subject: string): boolean {
+  return mayRun(viewer.policy, viewer.actor, requestOnAlert('alerts', subject, viewer)).isAllowed;
 }
 
 type AlertReply = Extract<Reply, { kind: 'alert' }>;
@@ -96,9 +101,7 @@ export const alerts = verb({
           module,
           at: latestResults.find((one) => one.module === module)?.at ?? '',
         }));
-        const subjects = open.filter(
-          ({ subject }) => mayRun(context.policy, context.actor, requestOnAlert('alerts', subject, context)).isAllowed,
-        );
+        const subjects = open.filter(({ subject }) => maySeeAlert(context, subject));
         return { kind: 'alerts', subjects: subjects.map(withoutLogs), asked };
       },
     };

@@ -22,7 +22,7 @@ import {
 import { ALL, type Flag } from '../grammar/spec.ts';
 import { planAdoptAll } from '../planning/adopt-all.ts';
 import { planWithSource } from '../planning/backups.ts';
-import { planRequest, type Command, type ModuleRequest, type PlanSources } from '../planning/plan.ts';
+import { planRequest, type Command, type ModuleRequest, type PlanSources, type Traits } from '../planning/plan.ts';
 import { planUpdate } from '../planning/rolling.ts';
 import { authorise } from '../policy/request-context.ts';
 import { onAnyModule } from '../policy/rules.ts';
@@ -45,11 +45,12 @@ const EMERGENCY = {
 } as const satisfies Flag;
 
 /** Plans the module's operation that is named like the command. */
-function planOperation(args: Omit<ModuleRequest, 'verb'>, sources: PlanSources, { verb }: Command) {
-  return planRequest({ ...args, verb }, sources);
+function planOperation(args: Omit<ModuleRequest, 'verb'>, sources: PlanSources, { verb }: Command, traits?: Traits) {
+  return planRequest({ ...args, verb }, sources, traits);
 }
 
-const DEPLOY: Presenter = {
+const DEPLOY: Presenter & { traits: Traits } = {
+  traits: { isInstallation: true },
   words: wordsFor('deploy of', 'Deploying', 'Deployed', 'Deploy'),
   unchanged: upToDate,
   done: (run) => (run.plan.module === BACKUP ? backupResult(run) : undefined),
@@ -72,7 +73,7 @@ export const plan = changeVerb({
   plan({ module, prune, ...args }, sources) {
     const extra = module === 'update' ? prune && '--prune' : args.target || (args['all-packages'] && '--all-packages');
     if (extra !== undefined) throw usageError(`Unexpected argument ${shown(extra)}.`, 'Leave it out.');
-    if (module !== 'update') return planRequest({ verb: 'plan', module, prune }, sources);
+    if (module !== 'update') return planRequest({ verb: 'plan', module, prune }, sources, DEPLOY.traits);
     if (args.target === '') {
       throw usageError(`\`plan update\` needs ${MODULE_HOST_OR_ALL.summary}.`, 'Try `plan update all`.');
     }
@@ -106,6 +107,7 @@ export const repair = changeVerb({
   flags: BREAK_GLASS_FLAGS,
   examples: ['repair redis', 'repair redis redis-01', 'repair postgresql old_backup'],
   plan: planOperation,
+  traits: { isRefusable: true },
   words: wordsFor('repair of', 'Repairing', 'Repaired', 'Repair'),
   unchanged: upToDate,
   retry: (run) => ({ id: 'status', value: run.plan.module, label: 'Check again' }),
@@ -124,6 +126,7 @@ export const failover = changeVerb({
     'failover postgresql --emergency db-master-01',
   ],
   plan: planOperation,
+  traits: { isRefusable: true },
   words: wordsFor('failover of', 'Failing over', 'Failed over', 'Fail over'),
   report: failoverReport,
 });
@@ -136,6 +139,7 @@ export const drill = changeVerb({
   parameters: { module: MODULE },
   examples: ['drill redis'],
   plan: planOperation,
+  traits: { isRefusable: true },
   words: wordsFor('failover drill of', 'Testing failover of', 'Tested failover of', 'Kill the primary of'),
   report: drillReport,
 });
@@ -192,8 +196,8 @@ export const adopt = changeVerb({
   parameters: { module: MODULE_OR_ALL },
   flags: { undo: { kind: 'switch', summary: 'forget the adoption; the service keeps running' } },
   examples: ['adopt all', 'adopt redis', 'adopt redis --undo'],
-  async plan({ module, undo }, context) {
-    if (module !== ALL) return planRequest({ verb: 'adopt', module, undo }, context);
+  async plan({ module, undo }, context, ...rest) {
+    if (module !== ALL) return planOperation({ module, undo }, context, ...rest);
     if (undo) throw usageError('`--undo` takes one module at a time.', 'Name it: `adopt <module> --undo`.');
     authorise(context, [onAnyModule('adopt')], 'adopt modules');
     const names = context.modules.map(({ name }) => name);
@@ -201,6 +205,7 @@ export const adopt = changeVerb({
     const managed = names.filter((_, at) => management[at] !== 'unmanaged');
     return planAdoptAll({ ...context, managed, isAllowed: (one) => mayStart(context, one) });
   },
+  traits: { isRefusable: true },
   words: wordsFor('adoption of', 'Adopting', 'Adopted', 'Adopt'),
   ...ADOPTION,
   variant: ({ steps }) => (steps.some((step) => step.kind === 'adopt' && step.isUndo) ? UNDO_ADOPTION : undefined),
@@ -215,6 +220,7 @@ export const migrate = changeVerb({
   flags: BREAK_GLASS_FLAGS,
   examples: ['migrate postgresql'],
   plan: planOperation,
+  traits: { isInstallation: true },
   words: wordsFor('migration of', 'Migrating', 'Migrated', 'Migrate'),
   unchanged: upToDate,
   report: failoverReport,

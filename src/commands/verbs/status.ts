@@ -1,4 +1,4 @@
-import { hostNamed } from '../../inventory/index.ts';
+import { hostNamed, type Inventory } from '../../inventory/index.ts';
 import { listCheckedHosts, hostsOfModule, type Module } from '../../modules/contract/module.ts';
 import { moduleAnswer, moduleChecks } from '../../presenters/answer-message.ts';
 import { appMessage } from '../../presenters/app-messages.ts';
@@ -13,41 +13,34 @@ import type { Permitted } from '../define/verb.ts';
 import { HOST, MODULE, optional, SOURCE } from '../grammar/parameters.ts';
 import { planWithSource } from '../planning/backups.ts';
 import { planDisk, planHostStatus } from '../planning/host-status.ts';
-import { authorise, type RequestContext } from '../policy/request-context.ts';
-import { mayRun, onPlatform, type AccessRequest, type Actor } from '../policy/rules.ts';
-import type { Policy } from '../policy/schema.ts';
+import { authorise, type RequestContext, type Viewer } from '../policy/request-context.ts';
+import { mayRun, onPlatform, type AccessRequest } from '../policy/rules.ts';
 import { planReadOfApp } from './apps.ts';
 
-/** A `status` request for each module whose state the actor may see. */
-export function statusRequests(
-  policy: Policy,
-  actor: Actor,
-  { modules, inventory }: Pick<RequestContext, 'modules' | 'inventory'>,
-): (AccessRequest & { module: string })[] {
-  const requestOn = (module: Module) => ({
-    verb: 'status',
-    module: module.name,
-    targets: hostsOfModule(module, inventory),
-  });
-  return modules.map(requestOn).filter((request) => mayRun(policy, actor, request).isAllowed);
+function requestOnStatus(module: Module, inventory: Inventory): AccessRequest {
+  return { verb: 'status', module: module.name, targets: hostsOfModule(module, inventory) };
+}
+
+/** The modules whose state the person may see. */
+export function listVisibleModules({ policy, actor, modules, inventory }: Viewer): Module[] {
+  return modules.filter((module) => mayRun(policy, actor, requestOnStatus(module, inventory)).isAllowed);
 }
 
 /** The modules that the person may see, with the monitor's latest results. Contacts no host. */
 function preparePlatform(context: RequestContext): Permitted {
   const { engine, inventory } = context;
-  const visible = statusRequests(context.policy, context.actor, context);
+  const visible = listVisibleModules(context);
+  const requests = visible.map((module) => requestOnStatus(module, inventory));
   const granted = authorise(
     context,
-    visible.length > 0 ? visible : [onPlatform('status')],
+    visible.length > 0 ? requests : [onPlatform('status')],
     'see the status of the platform',
   );
   return {
     ...granted,
     async run() {
       const [latestResults, monitored] = await Promise.all([engine.alerts.latestResults(), engine.alerts.monitored()]);
-      const modules = context.modules
-        .filter(({ name }) => visible.some(({ module }) => module === name))
-        .map((module) => ({ ...module, hosts: listCheckedHosts(module, inventory) }));
+      const modules = visible.map((module) => ({ ...module, hosts: listCheckedHosts(module, inventory) }));
       const now = new Date(engine.nowMs()).toISOString();
       return { kind: 'platform', platform: summarizePlatform({ now, modules, latestResults, monitored }) };
     },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { hashPlan, planEnroll, planForceUnlock, planRequest } from '../../../src/commands/planning/plan.ts';
+import { hashPlan, planEnroll, planForceUnlock } from '../../../src/commands/planning/plan.ts';
 import { planReboot } from '../../../src/commands/planning/reboot.ts';
 import { withScopes } from '../../../src/commands/planning/scopes.ts';
 import { withScriptHashes } from '../../../src/commands/planning/script-hashes.ts';
@@ -8,6 +8,7 @@ import { CommandError } from '../../../src/core/errors.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { isChange, Plan, type ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { postgresql as realPostgresql } from '../../../src/modules/postgresql/index.ts';
+import { planRequest } from '../plans.ts';
 import { hashScript, inventory, modules, redis } from '../fakes.ts';
 
 /** Deployed on every host, and locks all clusters, though each host belongs to few of them. */

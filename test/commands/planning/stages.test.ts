@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { hashPlan, planRequest } from '../../../src/commands/planning/plan.ts';
+import { hashPlan } from '../../../src/commands/planning/plan.ts';
 import { withScopes } from '../../../src/commands/planning/scopes.ts';
 import {
   approversOfPlan,
@@ -13,6 +13,7 @@ import { createBase } from '../../../src/modules/base/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { isChange, Plan, moduleOfStep, listStages } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
+import { planRequest } from '../plans.ts';
 import { inventory, policy, postgresql, redis } from '../fakes.ts';
 
 const checkOnly: Module = {

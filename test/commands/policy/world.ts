@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecuteDeps, Identity } from '../../../src/commands/index.ts';
-import { hashPlan, planRequest, type ModuleRequest } from '../../../src/commands/planning/plan.ts';
+import { hashPlan, type ModuleRequest } from '../../../src/commands/planning/plan.ts';
 import { gateFor } from '../../../src/commands/policy/rules.ts';
 import { parsePolicy, type Policy } from '../../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../../src/commands/verbs/index.ts';
@@ -23,6 +23,7 @@ import type { EventBody, Person } from '../../../src/jobs/run/events.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
 import { MODULES } from '../../../src/modules/index.ts';
+import { planRequest } from '../plans.ts';
 import { buildLog } from '../../helpers/runs.ts';
 import { fakeEngine, hashScript } from '../fakes.ts';
 

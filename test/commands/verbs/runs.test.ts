@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
-import { planRequest } from '../../../src/commands/planning/plan.ts';
 import { chooseLog } from '../../../src/commands/verbs/runs.ts';
 import { CommandError } from '../../../src/core/errors.ts';
 import type { EventBody, RunEvent } from '../../../src/jobs/run/events.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
+import { planRequest } from '../plans.ts';
 import { inventory, modules } from '../fakes.ts';
 
 const { plan } = planRequest({ verb: 'deploy', module: 'redis' }, { inventory, modules });

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { planRequest } from '../../../src/commands/planning/plan.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
+import { planRequest } from '../../commands/plans.ts';
 import { runScript } from '../run-script.ts';
 import { detach } from '../volumes/volume.ts';
 import type { BaseDeployment } from './deployment.ts';

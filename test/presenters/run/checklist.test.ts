@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
 import { viewRun } from '../../../src/commands/index.ts';
-import { planRequest } from '../../../src/commands/planning/plan.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
@@ -8,6 +7,7 @@ import { MODULES as ALL_MODULES } from '../../../src/modules/index.ts';
 import { blockedSentence, buildChecklist } from '../../../src/presenters/run/checklist.ts';
 import { worstOfRun } from '../../../src/presenters/run/results.ts';
 import { inventory, redis as fake } from '../../commands/fakes.ts';
+import { planRequest } from '../../commands/plans.ts';
 import { RunSimulator } from '../../helpers/run-simulator.ts';
 import { requested } from '../../helpers/runs.ts';
 

@@ -3,7 +3,6 @@ import { viewRun } from '../../../src/commands/index.ts';
 import { buildThread } from '../../../src/bot/reporters/run-thread.ts';
 import { confirmModal } from '../../../src/bot/views/modals.ts';
 import { slackMessage } from '../../../src/bot/views/slack-message.ts';
-import { planRequest } from '../../../src/commands/planning/plan.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
@@ -11,6 +10,7 @@ import { findModule, MODULES } from '../../../src/modules/index.ts';
 import { approvalMessage, planMessage, type Approvers } from '../../../src/presenters/run/plan.ts';
 import { pausedMessage, resultMessage, runMessage } from '../../../src/presenters/run/messages.ts';
 import { describeCancel } from '../../../src/presenters/run/progress.ts';
+import { planRequest } from '../../commands/plans.ts';
 import {
   ASKED,
   buildEvents,
