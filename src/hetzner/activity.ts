@@ -56,7 +56,7 @@ export async function readActivity(api: ApiSession, before: ActivityCursor | und
   };
 }
 
-/** The one action that a request accounts for, if it is among these. */
+/** Returns the action that a request has caused, or undefined if `actions` doesn't contain that action. */
 export function findRequested(
   { server, command, after }: ActionRequest,
   actions: readonly ListedAction[],

@@ -47,7 +47,7 @@ export interface Hetzner {
   apply(work: ProjectWork, preconditions: BalancerPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
   /** The server's status, such as `running` or `off`. Throws RefusedError when no server matches. */
   readPower(server: Pick<PowerWork, 'host' | 'address'>, signal: AbortSignal): Promise<string>;
-  /** `seen`: the host's current boot, and the checkpoint of an earlier attempt. */
+  /** Previews a power action. `seen` has the host's current boot, and the checkpoint of an earlier attempt. */
   previewPower(
     work: PowerWork,
     seen: { boot?: Boot; checkpoint?: PowerCheckpoint },

@@ -12,7 +12,10 @@ interface BotMonitoring {
   warn: (what: string, error: unknown) => void;
 }
 
-/** Does what alerts need even if no worker runs: it ends silences, escalates, and polls the watchdog. Several bots may. */
+/**
+ * Starts the work that alerts need even if no worker runs. The bot ends silences, escalates alerts, and polls the watchdog.
+ * Several bots may do this work at the same time.
+ */
 export function startBotMonitoring({ engine: { alerts }, rules, everyMs, warn }: BotMonitoring): Closer {
   const closers = [
     alerts.poll(watchdogSource, { alerts, firstSeenMs: new Map() }, everyMs),

@@ -220,7 +220,8 @@ async function scheduleChecks(store: LogStore, own: readonly Monitored[]): Promi
   ]);
   await syncSchedules(store, 'monitor', wanted, async ({ key, every = 0, next = 0 }) => {
     if (!monitored.some(({ module, everyMs }) => module === key && everyMs === every)) return false;
-    // BullMQ goes by the clock of each machine. A job far in the future is fine while a worker with a fast clock takes it.
+    // BullMQ uses the clock of each machine. A next job that seems far in the future is no fault if a worker with a fast clock
+    // runs the jobs, which the module's recent results show.
     if (msUntil(next) <= 2 * every) return true;
     await store.clock.sync();
     const latest = (await readLatestResults(store)).find(({ module }) => module === key);

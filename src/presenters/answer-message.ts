@@ -31,7 +31,7 @@ export function moduleAnswer({ plan, steps, runId }: RunView): Message | undefin
   return backups === undefined ? status : withBackups(status, backups, plan.subject);
 }
 
-/** Every check of `status <module>`. Undefined if the usual answer says more. */
+/** Lists every check of `status <module>`. Returns undefined if the normal answer is more useful, as for an absent service. */
 export function moduleChecks({ plan, steps }: RunView): Message | undefined {
   const [module, step] = [findModule(plan.module), steps.at(-1)];
   if (module === undefined || module === hostServices || step === undefined || step.isAbsent === true) return undefined;

@@ -109,7 +109,7 @@ export function appLogsMessage({ plan, steps }: RunState): Message {
   };
 }
 
-/** The answer to a read that has failed: "Can't check shop/api", with the reason. `action` is "check" there. */
+/** The answer to a read that has failed, with the reason. For the `action` "check", the title is "Can't check shop/api". */
 export function failedReadMessage({ plan, ending }: RunState, action: string): Message {
   return {
     mark: 'failed',

@@ -1,7 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import type { Clock } from '../../core/clock.ts';
 
-/** Slack's own bounds of a response_url are 30 min and 5 uses; we use each for one answer. */
+/** Slack accepts a response_url for 30 min and up to 5 times. We use each URL for one answer. */
 const LIFETIME_MS = 30 * 60_000;
 /** Above it the oldest are forgotten: the answer then goes by chat.postEphemeral. */
 const REMEMBERED_MAX = 2000;

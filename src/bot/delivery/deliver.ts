@@ -8,7 +8,7 @@ import type { Place, Thread } from './thread.ts';
 
 export type { DeliveryParts };
 
-/** How often a waiting delivery rebuilds its thread: normally, and during the thread's `quietMs`. */
+/** How often a waiting delivery rebuilds its thread. A shorter interval applies during the thread's `quietMs`. */
 const REBUILD_MS = 1000;
 const QUIET_REBUILD_MS = 50;
 

@@ -12,11 +12,13 @@ export interface Journal {
    * bot that was paused sends nothing that is outdated.
    */
   claim(change: Change): Promise<void>;
-  /** Stores what Slack has done. That is true even if another bot has written, so it is applied to the newest state. */
+  /**
+   * Stores what Slack has done. The change is applied to the newest state, because it is a fact even if another bot has written.
+   */
   record(change: Change): Promise<void>;
 }
 
-/** Returns the change that sets the state of one post. Undefined forgets the post. */
+/** Returns the change that sets the state of one post. If the post's new state is undefined, the change removes the post. */
 export function setPost(slot: string, post: PostState | undefined): Change {
   return ({ posts }) => ({ posts: { ...posts, [slot]: post } });
 }

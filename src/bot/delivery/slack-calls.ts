@@ -27,7 +27,7 @@ export type Sent = Pick<Posted, 'channel' | 'ts' | 'threadTs'>;
 
 const EVENT_TYPE = 'keybuzz_run';
 const SEARCH_PAGES_MAX = 5;
-/** How much Slack's clock and ours may differ: an hour because of a wrong time zone, and some minutes of drift. */
+/** How much Slack's clock and our clock may differ. This allows an hour for a wrong time zone, and some minutes for drift. */
 const CLOCK_SKEW_MS = 2 * 3_600_000;
 
 const Metadata = z.object({

@@ -34,7 +34,7 @@ export interface Task extends Outgoing {
 /** Each step of a delivery returns the milliseconds until the next step is due. This value means that none is due. */
 export const UP_TO_DATE = Infinity;
 
-/** If the answer to a call was lost, a message or a file has this long to appear before it is sent again. */
+/** After Slack's answer to a call was lost, the bot waits this long for the message or file to appear before it sends it again. */
 const MESSAGE_SETTLE_MS = 3000;
 const FILE_SETTLE_MS = 15_000;
 /** Uploads go to another host than all other calls, and a proxy may block that host for good. */
@@ -147,7 +147,8 @@ async function edit(parts: DeliveryParts, journal: Journal, task: Task, posted: 
     { kind: 'edit', message: `${posted.channel} ${posted.ts}` },
     isUrgent,
     async () => {
-      // If Slack's answer is lost, its content is unknown. A return to the previous content must then still be an edit.
+      // If Slack's answer to the edit is lost, the message's content is unknown. The next step must then edit the message, even
+      // if the thread has returned to its previous content.
       await journal.claim(setPost(slot, { ...posted, fingerprint: undefined }));
       await update(parts, posted, message);
       await journal.record((state) => {

@@ -67,11 +67,11 @@ export type Thread = (SharedThread | SingleMessage) & {
   news?: string | undefined;
   /** For this long after the root was posted, only urgent edits are made, and the thread is rebuilt more often. */
   quietMs?: number;
-  /** Lets all other posts to the channel go first. */
+  /** If true, the thread's posts wait until all other posts to the channel have been sent. */
   isLowPriority?: boolean;
   /** Replaces the root message when the thread moves, so that the old place doesn't show an outdated state forever. */
   leftBehind?: Message;
-  /** Is stored as the delivery's `version` once Slack shows the whole thread. */
+  /** The version of the thread. It is stored as the delivery's `version` once Slack shows the whole thread. */
   version?: number;
 };
 

@@ -21,15 +21,15 @@ export interface AlertReporterParts extends DeliveryParts {
   engine: Pick<MonitoredEngine, 'adopted' | 'alerts' | 'runs' | 'messageRefs'>;
   /** Without an ops channel, no alert is posted. */
   opsChannel: string | undefined;
-  /** URL of the workspace, with a slash at its end. It is empty if Slack didn't tell it. */
+  /** The URL of the workspace, with a slash at its end. It is empty if Slack has not reported the URL. */
   workspaceUrl: string;
-  /** Whom an unacknowledged alert of this subject mentions. */
+  /** Returns the people to mention when nobody has acknowledged an alert of this subject. */
   findOnCall: (subject: string) => Text;
 }
 
 /** How many of the newest runs are searched for a module's last change. */
 const RUNS_READ_MAX = 50;
-/** How long these runs are cached, so that many alerts at once don't read them each time. */
+/** How long the list of the newest runs is cached, so that a burst of alerts doesn't read the runs again for each alert. */
 const RUNS_CACHE_MS = 10_000;
 /** An alert's first message must name a likely cause, and its last edit is final, so both use a shorter cache. */
 const FRESH_RUNS_CACHE_MS = 1_000;

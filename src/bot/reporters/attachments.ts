@@ -6,7 +6,7 @@ import { readableOutput } from '../../presenters/run/output.ts';
 import { approvedBy, joinDiffs } from '../../presenters/run/plan.ts';
 import { STATUS_WORDS, stepMs } from '../../presenters/run/progress.ts';
 
-/** As much as people scroll through and Slack's clients show inline. */
+/** The size limit of a file. People don't scroll through more, and Slack's clients don't show more inline. */
 const FILE_BYTES_MAX = 2 * 1024 * 1024;
 
 /** A file that is posted with a reply in a run's thread. Its text is read only when it is uploaded. */
@@ -15,14 +15,14 @@ export interface Attachment {
   read: (engine: Pick<Engine, 'output'>) => Promise<string>;
 }
 
-/** Removes control characters and tokens; a lone carriage return becomes a line break. */
+/** Removes control characters and tokens. A lone carriage return becomes a line break. */
 function clean(text: string): string {
   return redactTokens(text)
     .replace(/\r\n?/g, '\n')
     .replace(/[^\P{Cc}\n\t]/gu, '');
 }
 
-/** The start and the end of a text that is too long, with a line that says what is missing. */
+/** Cuts the middle out of a text that is too long, and inserts a line that says what is missing. */
 function cutMiddle(text: string, bytesMax: number): string {
   const bytes = Buffer.from(text, 'utf8');
   if (bytes.length <= bytesMax) return text;
@@ -45,7 +45,7 @@ export function planFile(state: RunState, suffix: string): Attachment {
   };
 }
 
-/** Each step with the output of its hosts, as the log file has it. */
+/** Returns the text of the log file, which lists each step with the output of its hosts. */
 async function readLog(engine: Pick<Engine, 'output'>, state: RunState): Promise<string> {
   const { runId, command, person, requestedAt, approval, steps, head } = state;
   const outputs = steps.flatMap((step) => step.hosts.filter(({ outputBytes }) => outputBytes > 0)).length;

@@ -21,7 +21,8 @@ export function deliverExport(
   const read = () => Promise.resolve(`${lines.join('\n')}\n`);
   const upload = { key: 'file', file: { name: `${id}.jsonl`, title: line(title, 200), read } };
   const message = { title: say`Audit log export for ${person({ id: userId, name: userId, slack: userId })}` };
-  // The message refs of alerts are used because they expire by themselves.
+  // The export's messages are recorded in the alerts' store of message refs, because the entries of that store expire by
+  // themselves.
   return deliver(parts, { refs: parts.engine.alerts.messageRefs, id }, ({ place }) =>
     threadTs !== undefined && place !== userId
       ? { places, root: upload, replies: [] }

@@ -20,7 +20,7 @@ export interface HomeParts {
   clock: Clock;
   logger: Logger;
   workspace: Workspace;
-  /** If it is undefined, nobody may read anything. */
+  /** Returns a Slack user's rights. Without this function, nobody may read anything. */
   findRights: ((who: SlackUser) => Rights) | undefined;
   /** How often open tabs are updated, ms. */
   everyMs?: number;
@@ -34,14 +34,14 @@ export interface Homes {
 }
 
 const EVERY_MS = 30_000;
-/** How long a tab is updated after it was opened: Slack doesn't report when it is closed. */
+/** How long a tab is updated after it was opened. Slack doesn't report when a tab is closed. */
 const VIEWED_MS = 15 * 60_000;
 const VIEWERS_MAX = 200;
-/** views.publish is tier 4, 100 a minute app-wide; shared by all bots. */
+/** All bots share this limit. Slack allows the whole app 100 calls of views.publish a minute (tier 4). */
 const PUBLISH_LIMIT = { max: 60, perMs: 60_000 };
 const RUNS_READ_MAX = 50;
 
-/** What all tabs share; read once for each round of updates. */
+/** Reads the data that all tabs share. It is called once for each round of updates. */
 async function readShared({ engine, clock, workspace }: HomeParts) {
   const [latestResults, monitored, alerts, open, newest] = await Promise.all([
     engine.alerts.latestResults(),
@@ -96,7 +96,7 @@ function homeFor(
   };
 }
 
-/** A tab that can't be published now is published in the next round; no command waits for it. */
+/** Keeps the home tabs up to date. A tab that can't be published now is published in the next round. No command waits for a tab. */
 export function createHomes(parts: HomeParts): Homes {
   const { engine, clients, clock, logger, everyMs = EVERY_MS } = parts;
   const perf = { now: () => clock.nowMs() };

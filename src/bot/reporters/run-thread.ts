@@ -31,7 +31,7 @@ function addPlan(replies: Replies, state: RunState, seq: number): void {
 
 const reminderKey = (approval: string): string => `reminder-${approval}`;
 
-/** Updates the request for an approval. It is a question while the approval is pending, and one line afterwards. */
+/** Updates the request for an approval. The reply is a question while the approval is pending, and a single line afterwards. */
 function updateApproval(replies: Replies, state: RunState, at: string, findApprovers: FindApprovers): void {
   const { approval, cancel } = state;
   if (approval === undefined) return;
@@ -100,9 +100,10 @@ function applyToThread(
 }
 
 /**
- * Builds the replies in a run's thread, in order: the plan, the request for an approval, and the result. They follow from
- * the run log alone, so they include what happened while no bot was running. Only the logs of services come from
- * `newest`. Events after `newest` are ignored, because a result that was posted without those logs can't be edited.
+ * Builds the replies in a run's thread, in this order: the plan, the request for an approval, and the result. The replies follow
+ * from the run log, so they include what happened while no bot was running. Only the logs of services come from the state
+ * `newest`. Events after `newest` are ignored, because their result would be posted without those logs, and could not be edited
+ * later.
  */
 export function buildThread(
   runId: string,

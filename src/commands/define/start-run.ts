@@ -51,7 +51,7 @@ export async function prepareRun(
 ): Promise<Permitted> {
   assertRisks(planned, command.risk);
   const text = format(command, values);
-  // A command without a name of its own in the policy is granted by the name of the read that it stands for.
+  // If the policy has no name for a command, the person needs the right to the command that `readsAs` names.
   const grantedAs = command.policy.length === 0 ? command.readsAs : undefined;
   const locked = planned.unlockedBecause === undefined ? withLocks(planned.plan, context) : planned.plan;
   const plan = withScopes(locked, context, grantedAs);

@@ -35,7 +35,7 @@ export function planHostChange(
   surround = (step: Step): Step[] => [step],
 ): PlannedRun {
   const modules = modulesOn({ name }, sources);
-  // Checking base would suppress its alerts for all hosts.
+  // The module `base` is not checked, because checking it would suppress its alerts for all hosts.
   const checked = [...modules.filter(({ isPerHost }) => isPerHost !== true), hostServices];
   const checks = checked.map((one) => checksAround(one, { name }, command.verb));
   const steps = [

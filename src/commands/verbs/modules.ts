@@ -79,7 +79,7 @@ export const plan = changeVerb({
     }
     return { ...planUpdate(args, sources), previewOnly: true };
   },
-  // Its runs are stored as previews of `deploy` or `update`, and are shown by the presenter of that command.
+  // A run of `plan` is stored as a preview of `deploy` or `update`, so the presenter of the stored command shows the run.
   ...DEPLOY,
 });
 

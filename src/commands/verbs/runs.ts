@@ -91,8 +91,8 @@ export function chooseLog(state: RunState, step: string, host: string): { step: 
 }
 
 /**
- * Whether the person may use `logs` on a run. Otherwise replies must lack the hosts' output, because `--json` prints
- * all of a reply.
+ * Whether the person may use `logs` on a run. If not, a reply must not contain the hosts' output, because `--json` prints the
+ * whole reply.
  */
 export function mayReadOutput({ policy, actor }: RequestContext, state: RunState): boolean {
   return mayRunAll(policy, actor, listRequests(state, 'logs')).isAllowed;

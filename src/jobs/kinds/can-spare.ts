@@ -32,7 +32,10 @@ function findLostPeer(host: string, { results, hosts }: CheckReport): string | u
   return hosts.find((one) => one.host !== host && one.outcome !== 'ok')?.reason;
 }
 
-/** Runs the checks after a node has left. A proxy that still routes to that node looks as if it hung, so it gets time to notice. */
+/**
+ * Runs the checks after a node has left. A proxy that still routes to that node seems to hang, so the checks are repeated until
+ * the proxy has had time to notice.
+ */
 async function checkAfterRerouting({ context, signal }: ReadJob, module: Module): Promise<CheckReport> {
   const role = module.roles?.proxies;
   const proxies = role === undefined ? [] : select(context.inventory, role.hosts).map(({ name }) => name);

@@ -40,7 +40,10 @@ function withCauses(failing: readonly CheckResult[], results: readonly CheckResu
   return [...new Set([...results.filter(({ cause }) => cause !== undefined), ...failing])];
 }
 
-/** True if the host's node was down before a reboot. It starts now, but the checks that passed before would not wait for it. */
+/**
+ * True if the host's node was down before a reboot. The reboot starts that node. The step needs an extra wait for the node,
+ * because the checks that passed before the reboot don't depend on it.
+ */
 function wasNodeDown({ service }: Module, before: readonly CheckResult[], host: string): boolean {
   return service !== undefined && before.some(({ stopped }) => stopped?.some((one) => one.host === host));
 }
@@ -60,7 +63,7 @@ async function check({ context, state, signal }: ReadJob, step: ChecksStep): Pro
   const found = await pollChecks(context, step.awaitsAll === true ? { ...request, must: all } : request, signal);
   const { results, hosts } = found;
   const mayBeMissing = isRead || state.plan.hasIndependentStages === true;
-  // An adoptable service is there before KeyBuzz is, and so is whatever every host runs.
+  // A module can exist without KeyBuzz if it can be adopted, or if it checks what every host runs anyway, as `base` does.
   const mayBeUnmanaged = module.adoption !== undefined || (module.isPerHost === true && 'deploy' in module.operations);
   const report = {
     results,

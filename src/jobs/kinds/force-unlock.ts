@@ -12,7 +12,10 @@ import type { WorkerContext, LocalKind } from '../steps/worker-context.ts';
 const ForceUnlockStep = LocalStepBase.extend({
   kind: z.literal('force-unlock'),
   lock: z.string(),
-  /** The only run that may lose the lock, because the plan has the scopes of that run. Without it, only a person may lose it. */
+  /**
+   * The ID of the only run that may lose the lock, because the plan has the scopes of that run. If the field is missing, the step
+   * only takes the lock from a person.
+   */
   run: z.string().optional(),
 });
 export type ForceUnlockStep = z.infer<typeof ForceUnlockStep>;

@@ -46,7 +46,7 @@ function decideCancel(state: RunState, who: { name: string }): NextAction {
   return end(state, 'cancelled', `Cancelled by ${who.name}.${rest}`);
 }
 
-/** The next clean-up step (`always`); undefined: there is nothing to clean up, or it was tried. */
+/** Returns the next action of a clean-up step (`always`). Returns undefined if no clean-up is needed, or if it has been tried. */
 function decideCleanUp(state: RunState): NextAction | undefined {
   for (const [index, step] of state.plan.steps.entries()) {
     const progress = state.steps[index];
@@ -57,8 +57,8 @@ function decideCleanUp(state: RunState): NextAction | undefined {
 }
 
 /**
- * What to do after a step failed; undefined: none did. Once something was changed, the run ends if its clean-up
- * succeeded, and is paused if that failed or there is none.
+ * Returns what to do after a step has failed, or undefined if no step has failed. A run that has changed something ends if its
+ * clean-up has succeeded. The run is paused if the clean-up has failed, or if the plan has no clean-up.
  */
 function decideFailure(state: RunState): NextAction | undefined {
   const bad = state.plan.steps.filter(
@@ -71,9 +71,10 @@ function decideFailure(state: RunState): NextAction | undefined {
   const { reason = '', fix = '', status } = state.steps.find((step) => step.id === first.id) ?? {};
   const hasChanges = state.plan.steps.some(isChange);
   if (!hasTouched(state)) {
-    // Checks under the locks, before the first change. `fences` can't tell: the locks are released before the run ends.
+    // True for checks that ran under the locks, before the first change. `fences` can't show this, because the run releases its
+    // locks before it ends.
     const isUnderLocks = first.kind === 'checks' && (state.preview?.changes.length ?? 0) > 0;
-    // An unknown answer is no reason to refuse the run for good: a resume checks again.
+    // An unknown result is no reason to refuse the run for good. The run is paused, and a resume runs the checks again.
     const isUnanswered = isRequirement(first) && status === 'unknown';
     if (isUnanswered) return pauseRun(state, reason, fix);
     if (isUnderLocks || isRequirement(first)) return end(state, 'refused', reason, fix);
@@ -84,13 +85,13 @@ function decideFailure(state: RunState): NextAction | undefined {
   return isCleanedUp ? end(state, 'failed', reason, fix) : pauseRun(state, reason, fix);
 }
 
-/** True before a step that is planned again, while the preview still has changes that are done. */
+/** True if the step has `isPlannedAgain`, and the preview still lists changes of steps that are already done. */
 function needsNewPreview({ preview, steps }: RunState, step: Step): boolean {
   if (step.kind !== 'script' || step.isPlannedAgain !== true) return false;
   return steps.some(({ id, status }) => status === 'ok' && preview?.changes.some((change) => change.step === id));
 }
 
-/** The next action of a stage; undefined: the rest of it would change nothing. */
+/** Returns the next action of a stage, or undefined if the rest of the stage would change nothing. */
 function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction | undefined {
   const open = stepsOfStage(state.plan, stage).flatMap((step) => {
     const progress = state.steps.find(({ id }) => id === step.id);
@@ -106,7 +107,7 @@ function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction |
   const isNoop = hasChanges && !holdsStageLocks(state, stage) && changesOfStage(state, stage).length === 0;
   for (const { step, progress } of open) {
     if (!isNoop || !isChange(step)) return decideStep(state, step, progress);
-    // Mark it as done, so that a resume does not return to it when a later stage is half done.
+    // The step is marked as done, so that a resume doesn't return to this step when a later stage is half done.
     const passed = {
       type: 'step.finished',
       step: step.id,
@@ -119,7 +120,7 @@ function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction |
   return undefined;
 }
 
-/** The checks that independent stages begin with, all at once: each of them may have to wait for the same dead host. */
+/** Runs the opening checks of all independent stages at once. Otherwise each stage might wait for the same dead host in turn. */
 function decideOpeningChecks(state: RunState): NextAction | undefined {
   if (state.plan.hasIndependentStages !== true) return undefined;
   const opening = listStages(state.plan).map(({ steps }) => steps[0]);
@@ -131,8 +132,8 @@ function decideOpeningChecks(state: RunState): NextAction | undefined {
 }
 
 /**
- * Pauses a half-done run again if it has changed nothing since a person resumed or approved it, and that was longer ago
- * than an approval is valid. The run has then waited for a worker or a lock. Returns undefined if the run may go on.
+ * Pauses a half-done run again if its last resume or approval is older than an approval is valid, and the run has changed nothing
+ * since. Such a run has waited for a worker or a lock. Returns undefined if the run may go on.
  */
 function decideOldResume(state: RunState, nowMs: number): NextAction | undefined {
   const { approval, resumedAt = '' } = state;
@@ -148,8 +149,8 @@ function decideOldResume(state: RunState, nowMs: number): NextAction | undefined
 }
 
 /**
- * Decides a run's next action from its state and the time alone. The caller performs it, appends what happened and asks
- * again. If two workers do the same thing at once, the log and the hosts accept it only once.
+ * Decides a run's next action from its state and the time alone. The caller performs the action, appends the result to the run
+ * log, and calls `decide` again. If two workers perform one action at once, the run log and the hosts accept it only once.
  */
 export function decide(state: RunState, nowMs: number): NextAction {
   if (state.status === 'ended') return WAIT;
@@ -165,7 +166,8 @@ export function decide(state: RunState, nowMs: number): NextAction {
   if (first !== undefined) return first;
   const stage = currentStage(state);
   if (stage !== undefined) {
-    // These belong to a finished stage: other runs may use them before this stage gets its own.
+    // The run still holds the locks of a finished stage. It releases them, so that other runs can use them while this stage waits
+    // for its own locks.
     if (state.fences.length > 0 && !holdsStageLocks(state, stage)) return { do: 'release-locks' };
     const next = decideStage(state, stage, nowMs);
     if (next !== undefined) return next;
@@ -179,7 +181,7 @@ export function decide(state: RunState, nowMs: number): NextAction {
 
 export type { NextAction };
 
-/** True while this is the run's next action, or one of them. */
+/** True while `action` is the run's next action, or one of several next actions. */
 export function isNext(state: RunState, action: NextAction, nowMs: number): boolean {
   const next = decide(state, nowMs);
   return (next.do === 'together' ? next.actions : [next]).some((one) => isDeepStrictEqual(one, action));

@@ -6,17 +6,17 @@ import { Risk, Plan } from '../../modules/contract/plan.ts';
 
 /** A person as policy.yaml knows them, and whether they came from Slack or the terminal. */
 export const Person = z.object({
-  /** Key in policy.yaml, or `slack:U123` / `login:name` when the policy has no such person. */
+  /** The person's key in policy.yaml. A person whom the policy doesn't list has an ID such as `slack:U123` or `login:name`. */
   id: z.string(),
   /** Name to show in the terminal and in logs. */
   name: z.string(),
-  /** Slack user id, when known: Slack texts mention it. */
+  /** The person's Slack user ID, if it is known. Messages in Slack use this ID to mention the person. */
   slack: z.string().optional(),
-  /** In the terminal: their login. */
+  /** The person's login name. It is only set in the terminal. */
   login: z.string().optional(),
-  /** In the terminal: the user who opened the session, by the kernel's record. Root can pose as any login. */
+  /** The UID that opened the terminal's session, as the kernel has recorded it. `login` is no proof, because root can fake it. */
   loginUid: z.number().int().optional(),
-  /** It was their assistant, and `name` says so. */
+  /** True if the person's assistant has acted for them. `name` then says so, too. */
   isAssistant: z.boolean().optional(),
 });
 export type Person = z.infer<typeof Person>;
@@ -24,30 +24,30 @@ export type Person = z.infer<typeof Person>;
 /** Where the command was typed, so that its report appears there. */
 export const Origin = z.object({
   via: z.enum(['slack', 'terminal', 'assistant']),
-  /** Slack channel id; empty in the terminal: the report goes to the ops channel. */
+  /** The ID of the Slack channel. It is empty for a command from the terminal, whose report goes to the ops channel. */
   channel: z.string(),
-  /** Ts of the Slack thread it was asked in; the report goes there. */
+  /** The ts of the Slack thread in which the command was typed. The report goes to that thread. */
   thread: z.string().optional(),
-  /** Only the person sees the answer, once it is there: the run changes nothing. */
+  /** True if only the requester sees the answer, once it is ready. Such a run changes nothing. */
   isPrivate: z.boolean().optional(),
 });
 export type Origin = z.infer<typeof Origin>;
 
 /** What the policy requires before the run may change anything. */
 export const Gate = z.object({
-  /** Distinct approvers needed; 0: the run needs none. */
+  /** How many different people must approve. With 0, the run needs no approval. */
   approvals: z.number().int().nonnegative(),
   /** The highest risk of the plan. */
   risk: Risk,
   expiresAfterSeconds: z.number().int().positive(),
   /** The requester's own approval counts, too. */
   isSelfAllowed: z.boolean().optional(),
-  /** The policy needs no approval, but an assistant proposed the run: only its person confirms it. */
+  /** True if the policy needs no approval, but an assistant has proposed the run. Only the assistant's user can confirm it. */
   isConfirmation: z.boolean().optional(),
 });
 export type Gate = z.infer<typeof Gate>;
 
-/** Why a run needs no approval. `isAlone`: nobody else could review it, so it needs no review. */
+/** Why a run needs no approval. `isAlone` is true if nobody else could review the run, which then needs no review. */
 export const BreakGlass = z.object({ reason: z.string(), isAlone: z.boolean().optional() });
 export type BreakGlass = z.infer<typeof BreakGlass>;
 
@@ -61,9 +61,9 @@ export const Change = z.object({
   step: z.string(),
   kind: z.string(),
   target: z.string(),
-  /** Tells two changes of one target apart (a content hash, a version). */
+  /** Tells two changes of one target apart. It is a content hash or a version, for example. */
   detail: z.string(),
-  /** The script can't know the detail until an earlier step is done, so an approval covers any. */
+  /** True if the script can't know the detail until an earlier step is done. An approval then covers any detail. */
   isPredicted: z.boolean().optional(),
 });
 export type Change = z.infer<typeof Change>;
@@ -78,7 +78,7 @@ export const Problem = z.object({
   step: z.string(),
   reason: z.string(),
   fix: z.string(),
-  /** It ends a run that has changed nothing, instead of pausing it. */
+  /** True if the problem ends a run that has changed nothing, instead of pausing that run. */
   isFinal: z.boolean().optional(),
 });
 export type Problem = z.infer<typeof Problem>;
@@ -101,14 +101,14 @@ export type Ending = z.infer<typeof Ending>;
 export const TurnDecision = z.discriminatedUnion('is', [
   z.object({
     is: z.literal('started'),
-    /** What is left of its approved changes, and how it has to leave its clusters now. */
+    /** The host's approved changes that are still to do, and the changes by which the host must now leave its clusters. */
     changes: z.array(Change),
-    /** IDs of the steps that it doesn't need. */
+    /** IDs of the steps that the host doesn't need. */
     skipped: z.array(z.string()),
-    /** Why measurements are among those. */
+    /** For each measurement in `skipped`, the reason why it is skipped. */
     unmeasured: z.array(Problem),
   }),
-  /** It has become a primary since the plan, so the replicas go first. */
+  /** The host has become a primary since the plan was made, so the replicas go first. */
   z.object({ is: z.literal('deferred') }),
   z.object({ is: z.literal('up-to-date') }),
   z.object({ is: z.enum(['left-out', 'frozen']), reason: z.string(), fix: z.string() }),
@@ -121,7 +121,7 @@ export type Remark = z.infer<typeof Remark>;
 
 const stepHost = { step: z.string(), host: z.string(), attempt: z.number().int().positive() };
 
-/** The bodies of a run's events, by type. Events only say what happened; `reduce` knows what it means. */
+/** The bodies of a run's events, by type. An event only says what happened. `reduce` derives the run's state from the events. */
 export const EventBody = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('run.requested'),
@@ -134,25 +134,25 @@ export const EventBody = z.discriminatedUnion('type', [
     gate: Gate,
     person: Person,
     origin: Origin,
-    /** Unique per interaction: the same click delivered twice makes one run. */
+    /** The unique ID of the command or click. A click that is delivered twice therefore starts only one run. */
     interaction: z.string(),
-    /** True: end after the preview (verb `plan`). */
+    /** True if the run ends after its preview, as it does for the command `plan`. */
     previewOnly: z.boolean(),
-    /** Why the run needs no approval and ignores change freezes; left out: an ordinary run. */
+    /** Why the run needs no approval and ignores change freezes. An ordinary run doesn't have this field. */
     breakGlass: BreakGlass.optional(),
     proposal: Proposal.optional(),
   }),
   z.object({
     type: z.literal('preview.taken'),
     attempt: z.number().int().positive(),
-    /** Taken again under the locks, right before the first change. */
+    /** True if the preview was taken again while the run held its locks, right before the first change. */
     locked: z.boolean(),
-    /** ID of the stage it was taken for. Changes of the others are carried over. */
+    /** ID of the stage that was previewed. The changes of the other stages are copied from the previous preview. */
     stage: z.string().optional(),
     hash: z.string(),
     changes: z.array(Change),
     diffs: z.array(Diff),
-    /** Preflight refusals and unreachable hosts; any of them stops the run before its first change. */
+    /** Preflight refusals and unreachable hosts. Any problem stops the run before its first change. */
     problems: z.array(Problem),
     /** Hosts that the run goes on without. */
     leftOut: z.array(Problem).optional(),
@@ -180,7 +180,7 @@ export const EventBody = z.discriminatedUnion('type', [
     reason: z.string(),
     interaction: z.string(),
   }),
-  /** It expires soon, and nobody has answered. */
+  /** The approval request expires soon, and nobody has answered it. */
   z.object({ type: z.literal('approval.reminded'), approval: z.string() }),
   z.object({ type: z.literal('approval.expired'), approval: z.string() }),
   z.object({ type: z.literal('approval.voided'), approval: z.string(), reason: z.string() }),
@@ -189,12 +189,12 @@ export const EventBody = z.discriminatedUnion('type', [
   z.object({ type: z.literal('locks.released') }),
   z.object({ type: z.literal('turn.decided'), host: z.string(), decision: TurnDecision }),
   z.object({ type: z.literal('step.started'), step: z.string(), attempt: z.number().int().positive() }),
-  /** Checks that passed before a rolling step began: what must pass again before its next host. */
+  /** Lists the checks that passed before a rolling step began. These checks must pass again before the step's next host. */
   z.object({ type: z.literal('step.baseline'), step: z.string(), passing: z.array(z.string()) }),
   z.object({
     type: z.literal('host.started'),
     ...stepHost,
-    /** The attempt whose directory on the host holds the work: an earlier one if a resume continues what it started. */
+    /** The attempt whose directory on the host holds the work. It is an earlier attempt if a resume continues earlier work. */
     work: z.number().int().positive(),
   }),
   z.object({ type: z.literal('host.progress'), ...stepHost, done: z.number(), total: z.number(), text: z.string() }),
@@ -206,11 +206,11 @@ export const EventBody = z.discriminatedUnion('type', [
     outcome: Outcome,
     exitCode: z.number().int().nullable(),
     changes: z.array(Change),
-    /** `::check` lines of the script itself: what a drill or a test found. */
+    /** The `::check` lines that the script has printed, such as the findings of a drill or a test. */
     checks: z.array(CheckResult).optional(),
-    /** `::fact` lines. */
+    /** The `::fact` lines that the script has printed. */
     facts: z.record(z.string(), z.string()).optional(),
-    /** The last lines of its output, redacted; none if they may be from the log of a service. */
+    /** The last lines of the script's output, redacted. The list is empty if the lines may come from the log of a service. */
     tail: z.array(z.string()),
     outputBytes: z.number().int(),
     /** SHA-256 of the output, which is stored beside the log. */
@@ -223,9 +223,9 @@ export const EventBody = z.discriminatedUnion('type', [
     step: z.string(),
     results: z.array(CheckResult),
     hosts: z.array(HostProblem.extend({ outcome: Outcome })),
-    /** No host has the module's service installed. */
+    /** True if no host has the module's service installed. */
     isAbsent: z.boolean().optional(),
-    /** None of the checked hosts is enrolled. */
+    /** True if none of the checked hosts is enrolled. */
     isUnenrolled: z.boolean().optional(),
     management: Management.optional(),
   }),
@@ -240,7 +240,7 @@ export const EventBody = z.discriminatedUnion('type', [
   z.object({ type: z.literal('run.paused'), reason: z.string(), fix: z.string() }),
   z.object({ type: z.literal('resume.requested'), person: Person, interaction: z.string() }),
   z.object({ type: z.literal('abandon.requested'), person: Person, interaction: z.string() }),
-  /** A second person has reviewed a break-glass run: the only event that counts after the end. */
+  /** A second person has reviewed a break-glass run. No other event has an effect after the end of a run. */
   z.object({ type: z.literal('review.given'), person: Person, note: z.string(), interaction: z.string() }),
   z.object({ type: z.literal('run.ended'), ending: Ending, reason: z.string(), fix: z.string() }),
 ]);
@@ -254,11 +254,11 @@ export type StartRequest = Omit<Body<'run.requested'>, 'type' | 'format'>;
 
 /** An event as stored in the log. */
 export const RunEvent = z.object({
-  /** 1, 2, 3 ...: also the stream's explicit id `<seq>-0`. */
+  /** The event's number in its log, starting at 1. The event's ID in the Redis stream is `<seq>-0`. */
   seq: z.number().int().positive(),
   /** ISO 8601, UTC, by Redis's clock. */
   at: z.string(),
-  /** Hash of the event before; empty for the first. */
+  /** The hash of the previous event. It is empty for the first event. */
   previous: z.string(),
   /** SHA-256 (hex) over seq, at, previous and body. */
   hash: z.string(),

@@ -122,14 +122,14 @@ function applyHostEvent(
   return withStep(after, body.step, (step) => ({ checks: step.hosts.flatMap((host) => host.checks) }));
 }
 
-/** A step that a resume continues: `decide` works on its failed and not-started hosts only. */
+/** Reopens a step after a resume. `decide` then only works on the hosts that have failed or have not started. */
 function reopened(step: StepState): StepState {
   return { ...step, status: 'pending', reason: '', fix: '', endedAt: undefined };
 }
 
 /**
- * A resume clears the failures of steps, not the history of hosts. In a stage with clean-up steps, failed steps stay
- * failed and only the clean-up is tried again.
+ * Applies a resume, which clears the failures of steps but keeps the history of hosts. In a stage with clean-up steps, failed
+ * steps stay failed, and only the clean-up is tried again.
  */
 function resumed(state: RunState, at: string): Partial<RunState> {
   if (state.status !== 'paused') return {};
@@ -147,7 +147,7 @@ function resumed(state: RunState, at: string): Partial<RunState> {
   };
 }
 
-/** Counts only the first review of an ended break-glass run, and never the requester's. */
+/** Applies the first review of an ended break-glass run. Later reviews and the requester's own review are ignored. */
 function reviewed(state: RunState, event: RunEvent, body: Body<'review.given'>): Partial<RunState> {
   const counts = state.breakGlass !== undefined && state.review === undefined && state.status === 'ended';
   if (!counts || isSamePerson(body.person, state.person)) return {};
@@ -161,7 +161,7 @@ function finishStep(state: RunState, event: RunEvent, body: Body<'step.finished'
   const finished = withStep(state, id, () => ({ status, endedAt: event.at, reason, fix }));
   const isFailedMeasurement = status !== 'ok' && state.plan.steps.some((step) => step.id === id && isMeasurement(step));
   if (!isFailedMeasurement || state.preview === undefined || hasTouched({ ...state, ...finished })) return finished;
-  // Test writes may have failed because the cluster has got worse, so a new preview must ask whether it can spare the node.
+  // The test writes may have failed because the cluster got worse. So a new preview must check that it can spare the node.
   return { ...finished, preview: { ...state.preview, locked: false } };
 }
 
@@ -253,7 +253,7 @@ function change(state: RunState, event: RunEvent): Partial<RunState> {
   }
 }
 
-/** The state after one more event. Pure. After the end of the run only its head and its review can change. */
+/** Returns the state after one more event, without side effects. Once a run has ended, only its head and its review can change. */
 export function applyEvent(runId: string, state: RunState | undefined, event: RunEvent): RunState {
   if (state === undefined) return start(runId, event);
   const isClosed = state.status === 'ended' && event.body.type !== 'review.given';
@@ -261,17 +261,20 @@ export function applyEvent(runId: string, state: RunState | undefined, event: Ru
   return { ...state, ...moved, seq: event.seq, head: event.hash };
 }
 
-/** The state after all events; undefined for an empty log. Throws DefectError if run.requested is not the first. */
+/** Returns the state after all events, or undefined for an empty log. Throws DefectError unless `run.requested` comes first. */
 export function reduce(runId: string, events: readonly RunEvent[]): RunState | undefined {
   return events.reduce<RunState | undefined>((state, event) => applyEvent(runId, state, event), undefined);
 }
 
-/** True also for two ids with one Slack account: the policy may have learned about it between two actions. */
+/**
+ * True if both have the same ID or the same Slack account. A person's ID changes when they are added to the policy, which may
+ * happen between two of their actions.
+ */
 export function isSamePerson(one: Person, other: Person): boolean {
   return one.id === other.id || (one.slack !== undefined && one.slack === other.slack);
 }
 
-/** Counts an approval once per person, and the requester's only if the policy allowed it. */
+/** Counts one approval for each person. The requester's own approval only counts if the policy allowed it. */
 function withVote(state: RunState, approval: ApprovalState, vote: ApprovalState['given'][number]) {
   const counted =
     (state.gate.isSelfAllowed === true || !isSamePerson(vote.person, state.person)) &&
@@ -301,8 +304,8 @@ function freshApproval(state: RunState, body: Body<'approval.requested'>): Appro
 }
 
 /**
- * Applies a vote, expiry or voiding to the newest approval. Ignored when it is about another one, or one that is
- * already decided.
+ * Applies a vote, a reminder, an expiry or a voiding to the newest approval request. An event about another request is ignored.
+ * So is an event about a decided request, except that an approved request can still be voided.
  */
 function applyApprovalEvent(
   state: RunState,
@@ -322,7 +325,8 @@ function applyApprovalEvent(
         hasCode: body.hasCode,
       });
       if (decided.decision !== 'approved') return { approval: decided };
-      // A proposal may have waited without changes, and then takes no locks under which it would be previewed again.
+      // An assistant's proposal may have waited for approval without any change. Such a run takes no locks, so it would get no
+      // new preview under the locks. Clearing `stage` marks its preview as outdated.
       const outdated = state.proposal && state.preview && { preview: { ...state.preview, stage: undefined } };
       return { approval: decided, status: 'waiting-locks', ...outdated };
     }
@@ -337,7 +341,7 @@ function applyApprovalEvent(
   }
 }
 
-/** Remembers the interaction of each decision: it may be delivered again when its effect is long over. */
+/** Remembers the interaction ID of each decision, because the interaction may be delivered again long after it took effect. */
 function rememberDecision({ decided }: RunState, { body }: RunEvent): Partial<RunState> {
   const isDecision = 'interaction' in body && body.type !== 'run.requested';
   return isDecision ? { decided: [...decided, body.interaction] } : {};

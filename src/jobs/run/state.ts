@@ -3,23 +3,23 @@ import type { Management } from '../../modules/contract/module.ts';
 import type { Risk } from '../../modules/contract/plan.ts';
 import type { Body, Change, Ending, Fence, Outcome, Person, TurnDecision } from './events.ts';
 
-/** Where a run stands; everything anyone sees is drawn from `RunState`. */
+/** Where a run stands. Everything that people see about a run is built from its `RunState`. */
 type RunStatus = 'previewing' | 'waiting-approval' | 'waiting-locks' | 'running' | 'paused' | 'ended';
 
 export interface ApprovalState {
   id: string;
   previewHash: string;
-  /** The changes to approve. After a resume the approval still holds if it covers the remaining ones. */
+  /** The changes to approve. After a resume, the approval still holds if it covers the remaining changes. */
   changes: Change[];
-  /** An earlier request of this run showed other changes. */
+  /** True if an earlier approval request of this run showed other changes. */
   hasChanged?: true;
   needed: number;
   expiresAt: string;
-  /** Approvers were reminded that it expires soon. */
+  /** True once the approvers were reminded that the request expires soon. */
   isReminded: boolean;
   decision: 'pending' | 'approved' | 'rejected' | 'expired' | 'voided';
   given: { person: Person; at: string; via: string; hasCode?: boolean | undefined }[];
-  /** Who rejected, and why; or why it was voided. */
+  /** The person who rejected the request. `reason` says why the request was rejected or voided. */
   rejectedBy: Person | undefined;
   reason: string;
 }
@@ -29,15 +29,15 @@ export type ProgressStatus = 'pending' | 'running' | Outcome;
 export interface HostState {
   host: string;
   status: ProgressStatus;
-  /** The attempt it was last started in; 0: never. */
+  /** The attempt of the run in which the host's work was last started. It is 0 if the work has never started. */
   attempt: number;
-  /** The attempt whose directory on the host holds its work. */
+  /** The attempt whose directory on the host holds the host's work. */
   work: number;
   startedAt: string | undefined;
   endedAt: string | undefined;
   progress: { done: number; total: number; text: string } | undefined;
   changes: Change[];
-  /** `::check` and `::fact` lines of its script. */
+  /** The `::check` lines that the host's script has printed. `facts` has its `::fact` lines. */
   checks: CheckResult[];
   facts: Record<string, string>;
   /** What the worker saw before the first attempt at an action that must not be repeated. Later attempts keep it. */
@@ -57,15 +57,15 @@ export interface StepState {
   startedAt: string | undefined;
   endedAt: string | undefined;
   hosts: HostState[];
-  /** Checks that must pass again between hosts; undefined until asked. */
+  /** IDs of the checks that must pass again before the step's next host. It is undefined until the checks have first run. */
   baseline: string[] | undefined;
-  /** The newest check results, also those that scripts print. */
+  /** The step's newest check results, including the results that its scripts have printed. */
   checks: CheckResult[];
-  /** No host has the module's service installed; left out: some have, or nobody looked. */
+  /** True if no host has the module's service installed. It is not set if a host has the service, or if nobody has looked. */
   isAbsent?: boolean | undefined;
-  /** None of the checked hosts is enrolled. */
+  /** True if none of the checked hosts is enrolled. */
   isUnenrolled?: boolean | undefined;
-  /** Of the checked module, if it can be adopted. */
+  /** Whether the checked module is deployed, adopted or unmanaged. It is only set for a module that can be unmanaged. */
   management?: Management | undefined;
   reason: string;
   fix: string;
@@ -74,38 +74,38 @@ export interface StepState {
 /** All that is known about a run. It begins with the fields of the event `run.requested`. */
 export interface RunState extends Omit<Body<'run.requested'>, 'type'> {
   runId: string;
-  /** Sequence number and hash of the last event: the head people compare. */
+  /** The sequence number of the last event. `head` is that event's hash, which people compare to verify the log. */
   seq: number;
   head: string;
   status: RunStatus;
   /** Who reviewed a break-glass run afterwards. */
   review?: { person: Person; at: string; note: string } | undefined;
   requestedAt: string;
-  /** When a person last resumed the run. Left out if nobody has. */
+  /** When a person last resumed the run. It is missing if the run was never resumed. */
   resumedAt?: string;
   updatedAt: string;
   endedAt: string | undefined;
-  /** 1, and one more with every resume. */
+  /** The number of the current attempt. It starts at 1, and each resume adds 1. */
   attempt: number;
-  /** Interactions of all decisions on the run: one that comes again decides nothing. */
+  /** The interaction IDs of all decisions on the run. An interaction that is delivered again is ignored. */
   decided: string[];
   /** The newest preview, and when it was taken. */
   preview: (Omit<Body<'preview.taken'>, 'type'> & { at: string }) | undefined;
-  /** The newest approval; older ones are voided and stay in the log. */
+  /** The newest approval request. Older requests are voided, and stay in the run log. */
   approval: ApprovalState | undefined;
   fences: Fence[];
   waitingFor: { lock: string; holder: string; since: string } | undefined;
   steps: StepState[];
-  /** Of a rolling run, by host: the newest decision, with the run's attempt at that time. */
+  /** For each host of a rolling run, the newest decision about its turn, and the run's attempt at the time of that decision. */
   turns?: Record<string, TurnDecision & { attempt: number }>;
   cancel: { person: Person; at: string } | undefined;
   abandon: { person: Person; at: string } | undefined;
-  /** Why it is paused or how it ended; undefined while neither. */
+  /** Why the run is paused. It is undefined unless the run is paused, and `ending` is undefined until the run has ended. */
   pause: { reason: string; fix: string } | undefined;
   ending: { ending: Ending; reason: string; fix: string } | undefined;
 }
 
-/** What tells how far a run has come. */
+/** The parts of a run's state that show how far the run has come. */
 export type RunSteps = Pick<RunState, 'plan' | 'steps'> & Partial<Pick<RunState, 'preview'>>;
 
 /** Returns the progress of the step with this ID. */

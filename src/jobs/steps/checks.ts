@@ -22,7 +22,7 @@ import { HOSTS_AT_ONCE, requireProject, getSshTarget, type WorkerContext } from 
 /** The pause between two rounds of checks while we wait for them to pass, ms. */
 const POLL_MS = 1_000;
 
-/** With these codes the host has sent nothing. With other codes of unreachable hosts, it has refused us. */
+/** These error codes mean that the host has sent nothing. The other codes of an unreachable host mean that it has refused us. */
 const NO_RESPONSE = ['KEYBUZZ_HOST_UNREACHABLE', 'KEYBUZZ_HOST_TIMEOUT', 'KEYBUZZ_HOST_LINK_LOST'];
 
 /** Returns the `::fact` lines by key. If a key is repeated, its last value counts. */

@@ -75,7 +75,10 @@ function missingCredential(
   });
 }
 
-/** A shorter secret of the worker may equal a word that scripts report, such as `redis-01`. So it is only redacted in logs. */
+/**
+ * A worker's secret below this length is only redacted in logs, because it may equal a word that scripts report, such as
+ * `redis-01`.
+ */
 const UNIQUE_LENGTH_MIN = 16;
 
 /**

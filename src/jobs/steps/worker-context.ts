@@ -43,7 +43,7 @@ export interface WorkerContext {
   leaseMs: number;
   /** A host that is unreachable for this long makes its work `unknown`, ms. */
   unreachableMs: number;
-  /** Checks the people behind a run against today's policy. A worker without a policy lacks it. */
+  /** Checks the people behind a run against the current policy. The function is undefined if the worker has no policy. */
   findLostRights?: ((state: RunState) => LostRights) | undefined;
   /** Returns the active change freeze, or undefined if changes are allowed. */
   changeFreeze: () => Promise<ChangeFreeze | undefined>;

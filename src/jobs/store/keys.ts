@@ -1,116 +1,126 @@
-/** Returns all our Redis keys. BullMQ's queues have the same prefix. The braces keep all keys in one cluster slot, so a script can use several. */
+/**
+ * Returns all our Redis keys. BullMQ's queues have the same prefix. The braces are a hash tag, which keeps all keys in one slot
+ * of a Redis Cluster, so that a Lua script can use several keys. Each comment below begins with the key's type.
+ */
 export function createKeys(prefix: string) {
   const at = (...parts: string[]) => [`{${prefix}}`, ...parts].join(':');
   return {
-    /** Stream: the run's log. */
+    /** Stream with the events of one run, which is the run log. */
     log: (runId: string) => at('run', runId, 'log'),
-    /** Sorted set of run ids by request time (epoch ms). */
+    /** Sorted set of run IDs. The score is the time of the request (epoch ms). */
     runs: at('runs'),
-    /** Sorted set like `runs`, of the runs that are meant to change something. These runs never expire. */
+    /** Sorted set like `runs`, but only with the runs that are meant to change something. These runs never expire. */
     changes: at('changes'),
-    /** String: the ID of the very first run, once any has expired. Backups tell an emptied Redis by it. */
+    /** String with the ID of the very first run. It is set once a run has expired. Backups use it to recognise an emptied Redis. */
     firstRun: at('first-run'),
-    /** Sorted set of the ids of one verb's runs on one module, by request time (epoch ms). */
+    /** Sorted set of the IDs of one verb's runs on one module. The score is the time of the request (epoch ms). */
     runsByCommand: (verb: string, module: string) => at('runs', verb, module),
-    /** Sorted set of unfinished run ids by the time (epoch ms) from which the sweep looks after them. */
+    /** Sorted set of the IDs of open runs. The score is the time (epoch ms) from which the sweep enqueues the run. */
     open: at('open'),
-    /** Hash: run id -> newest unreported sequence number. */
+    /** Hash from a run's ID to the sequence number of its newest event that no bot has reported yet. */
     outbox: at('outbox'),
-    /** String with expiry: the worker that is advancing the run. */
+    /** String with expiry. It names the worker that is advancing the run. */
     lease: (runId: string) => at('run', runId, 'lease'),
-    /** List with expiry: commands that bots have sent to the workers, as JSON. */
+    /** List with expiry. It has the commands that bots have sent to the workers, as JSON. */
     commands: at('interaction', 'commands'),
-    /** String with expiry: a bot still waits for the command with this SHA-256. */
+    /** String with expiry. It exists while a bot waits for the reply to the command with this SHA-256. */
     commandWanted: (hash: string) => at('interaction', 'wanted', hash),
-    /** Pub/Sub channel: the SHA-256 of such a command, followed by its reply once there is one. */
+    /** Pub/Sub channel for replies to bots. A message has the SHA-256 of a command, followed by the reply once there is one. */
     replies: at('replies'),
-    /** Pub/Sub channel: who typed `hello` with the code that has this SHA-256. */
+    /** Pub/Sub channel that announces who has typed `hello` with the code that has this SHA-256. */
     hello: (hash: string) => at('hello', hash),
-    /** Set: the installation IDs that workers have in their files. */
+    /** Set of the installation IDs that workers have in their files. */
     installationIds: at('installation-ids'),
-    /** String: exists from when a worker notices that Redis has lost its data until the change freeze ends. */
+    /** String that a worker sets when it notices that Redis has lost its data. It exists until the change freeze ends. */
     dataLoss: at('data-loss'),
-    /** String with expiry: the worker that swept last. */
+    /** String with expiry. It names the worker that did the last sweep. */
     sweep: at('sweep'),
-    /** String with expiry: the text of a previewed script, by its SHA-256; it contains no secrets. */
+    /** String with expiry. It has the text of the previewed script with this SHA-256. The text contains no secrets. */
     script: (hash: string) => at('script', hash),
-    /** Hash: `<step>.<host>` -> output of the newest attempt. */
+    /** Hash from `<step>.<host>` to the output of the newest attempt. */
     output: (runId: string) => at('run', runId, 'output'),
-    /** Hash with expiry: like `output`, for steps that print logs of services or apps. */
+    /** Hash with expiry. It replaces `output` for the steps that print logs of services or apps. */
     serviceLogs: (runId: string) => at('run', runId, 'service-logs'),
-    /** Hash: what the bot posted for the run. */
+    /** Hash that records which Slack messages the bots have posted for the run. */
     messageRefs: (runId: string) => at('run', runId, 'message-refs'),
-    /** Sorted set with expiry: calls counted against a rate limit that several processes share, by time (epoch ms of Redis). */
+    /**
+     * Sorted set with expiry. It has the calls that count against a rate limit which several processes share. The score is the
+     * time of the call by Redis's clock (epoch ms).
+     */
     rateLimit: (name: string) => at('rate-limit', name),
-    /** Hash: lock name -> holder as JSON. */
+    /** Hash from a lock's name to its holder, as JSON. */
     locks: at('locks'),
-    /** Hash: lock name -> newest fencing number. */
+    /** Hash from a lock's name to its newest fencing number. */
     fences: at('fences'),
-    /** Sorted set: runs that wait for this lock, by the time they first asked for it. */
+    /** Sorted set of the runs that wait for this lock. The score is the time when the run first asked for the lock. */
     lockQueue: (lock: string) => at('lock', lock, 'queue'),
-    /** Stream: what people decided outside of runs, and how runs ended, each entry with the hash of the one before. */
+    /** Stream that records what people decided outside of runs, and how runs ended. Each entry has the previous entry's hash. */
     auditLog: at('audit'),
-    /** String: the hash and the accounts of the policy that was last entered into the audit log, as JSON. */
+    /** String with the hash and the accounts of the policy that was last entered into the audit log, as JSON. */
     policy: at('policy'),
-    /** Set: `<run> <sequence> <hash> [<expiry>]` of an ended run's newest event, until it is in the audit log. */
+    /** Set of the ended runs whose newest event is not in the audit log yet. A member is `<run> <sequence> <hash> [<expiry>]`. */
     ends: at('ends'),
-    /** Sorted set of ended runs by when (epoch ms) they are compressed or deleted. */
+    /** Sorted set of ended runs. The score is the time (epoch ms) when the run will be compressed or deleted. */
     retention: at('retention'),
-    /** String with expiry: an interaction that changed something outside of the logs of runs, or was refused. */
+    /** String with expiry. It marks an interaction that was refused, or that changed something outside of the run logs. */
     idempotency: (interaction: string) => at('idempotency', interaction),
-    /** String: the active change freeze, as JSON. */
+    /** String with the active change freeze, as JSON. */
     freeze: at('freeze'),
-    /** Hash: person -> the encrypted secret of their one-time codes. */
+    /** Hash from a person to the encrypted secret of their one-time codes. */
     totp: at('totp'),
-    /** String with expiry: an encrypted secret that is not confirmed yet. */
+    /** String with expiry. It has the person's new encrypted secret until the person confirms that secret. */
     totpPending: (person: string) => at('totp', person, 'pending'),
-    /** Hash with expiry: the time step of the last used code, and the interaction it came with. */
+    /** Hash with expiry. It has the time step of the person's last used code, and the interaction that contained the code. */
     totpUsed: (person: string) => at('totp', person, 'used'),
-    /** Hash: `slack` or `terminal` -> tries there since the last valid code. */
+    /** Hash from `slack` or `terminal` to the number of codes that the person has tried there since their last valid code. */
     totpTries: (person: string) => at('totp', person, 'tries'),
-    /** String with expiry: the person's codes are refused in Slack, or in the terminal. */
+    /** String with expiry. While it exists, the person's codes are refused in the place `via`, which is Slack or the terminal. */
     totpLock: (person: string, via: string) => at('totp', person, 'lock', via),
-    /** Number with expiry: the person's refused commands within a day. */
+    /** Number with expiry. It counts the person's refused commands within a day. */
     refusals: (person: string) => at('refusals', person),
-    /** Sorted set: ids of break-glass runs that need a review, by request time (epoch ms). */
+    /** Sorted set of the IDs of break-glass runs that need a review. The score is the time of the request (epoch ms). */
     unreviewed: at('unreviewed'),
-    /** Set: names of the adopted modules. */
+    /** Set of the names of the adopted modules. */
     adopted: at('adopted'),
-    /** String: the names that a module's checks have found, with spaces between them. */
+    /** String with the names that a module's checks have found, such as `shop/api`, separated by spaces. */
     knownNames: (module: string) => at(`known-${module}`),
-    /** String: what the monitor last saw of the Hetzner project, as JSON. */
+    /** String that records what the monitor last saw of the Hetzner project, as JSON. */
     hetznerCursor: at('hetzner', 'snapshot'),
-    /** Sorted set, bounded: the actions that runs have requested from Hetzner, as JSON, by time (epoch ms). */
+    /**
+     * Sorted set of limited size with the actions that runs have requested from Hetzner, as JSON. The score is a time (epoch ms).
+     */
     hetznerRequests: at('hetzner', 'intents'),
-    /** Hash: module -> the services or apps that the monitor expects to see again, as JSON. */
+    /** Hash from a module to the services or apps that the monitor expects to see again, as JSON. */
     seen: at('seen'),
-    /** Hash: module -> when its adoption was undone (epoch ms). */
+    /** Hash from a module to the time (epoch ms) when its adoption was undone. */
     released: at('released'),
-    /** Set: names of the modules that are known to be deployed by KeyBuzz. */
+    /** Set of the names of the modules that KeyBuzz is known to have deployed. */
     deployed: at('deployed'),
-    /** Hash: module -> every check's newest result, as JSON. */
+    /** Hash from a module to the newest result of each of its checks, as JSON. */
     latestResults: at('latest-results'),
-    /** Hash: monitored module -> interval, ms. */
+    /** Hash from each monitored module to the interval of its checks in ms. */
     monitored: at('monitored'),
-    /** String with expiry: the worker that is checking this module for the monitor. */
+    /** String with expiry. It names the worker that is checking this module for the monitor. */
     monitorLease: (module: string) => at('asking', module),
-    /** Hash: subject of alerts -> its state, as JSON. */
+    /** Hash from an alert subject, such as `redis` or `disk`, to the subject's state as JSON. */
     alertSubjects: at('alert-subjects'),
-    /** Hash: subject of alerts -> its version, one higher with each write. */
+    /** Hash from an alert subject to the version of its state. Each write raises the version by one. */
     alertVersions: at('alert-versions'),
-    /** String: an alert as JSON; with expiry once it is resolved. */
+    /** String with one alert as JSON. The key gets an expiry when the alert is resolved. */
     alert: (id: string) => at('alert', id),
-    /** Stream, bounded: every change of every alert. */
+    /** Stream of limited length with the changes of all alerts. */
     alertLog: at('alert-log'),
-    /** Hash: alert id -> its newest unreported version. */
+    /** Hash from an alert's ID to its newest version that no bot has reported yet. */
     alertOutbox: at('alert-outbox'),
-    /** Hash: variable of a paging URL -> why its last POST failed, or empty. */
+    /**
+     * Hash from the variable that holds a paging URL to the reason why the last POST failed. The reason is empty after a success.
+     */
     alertPager: at('alert-pager'),
-    /** Never exists: an attempt to overwrite it shows whether Redis accepts writes. */
+    /** This key never exists. An attempt to overwrite it shows whether Redis accepts writes. */
     alertProbe: at('alert-probe'),
-    /** Hash with expiry: what the bot posted for an alert. */
+    /** Hash with expiry. It records which Slack messages the bots have posted for an alert. */
     alertMessageRefs: (id: string) => at('alert', id, 'message-refs'),
-    /** Hash with expiry: what the bot posted as the digest of a day. */
+    /** Hash with expiry. It records which Slack messages the bots have posted as the digest of a day. */
     digestMessageRefs: (day: string) => at('digest', day, 'message-refs'),
   };
 }

@@ -17,7 +17,10 @@ const INTERACTION_MEMORY_SECONDS = 24 * 3600;
 /** How long a dead consumer keeps its job. Shorter than BullMQ's 30 s, since all our handlers are idempotent. */
 const JOB_LOCK_MS = 10_000;
 const STALLED_CHECK_MS = 5_000;
-/** The monitor's times are shorter, because BullMQ schedules its next job only when the current one starts. */
+/**
+ * The monitor's queue has a shorter job lock, and looks for stalled jobs more often. BullMQ only schedules the monitor's next job
+ * when the current job starts.
+ */
 const MONITOR_LOCK_MS = 4_000;
 const MONITOR_STALLED_CHECK_MS = 2_000;
 

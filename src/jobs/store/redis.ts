@@ -52,7 +52,10 @@ function connect(endpoint: RedisEndpoint, retry: RetryOptions, name?: string): R
   return redis;
 }
 
-/** Opens a connection on which a command fails after a while, instead of waiting for Redis to come back. BullMQ needs it as it is. */
+/**
+ * Opens a connection on which a command fails after a while, instead of waiting for Redis to come back. BullMQ's queues use this
+ * connection directly, without `withRedisErrors`.
+ */
 export function openPlainRedis(endpoint: RedisEndpoint, name?: string): Redis {
   return connect(endpoint, { maxRetriesPerRequest: 3, commandTimeout: COMMAND_TIMEOUT_MS }, name);
 }

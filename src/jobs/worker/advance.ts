@@ -74,7 +74,8 @@ async function acquireLocks(job: RunJob, state: RunState): Promise<boolean> {
   if (state.waitingFor?.lock !== lock || state.waitingFor.holder !== holder) {
     const after = await appendIf(job, 'acquire-locks', { type: 'locks.waiting', lock, holder, since });
     if (after.waitingFor !== undefined) return false;
-    // The run was cancelled or has lost its rights meanwhile. A place that its log doesn't know of would block the queue.
+    // The run was cancelled or has lost its rights meanwhile. It gives up its place in the locks' queues, because a place that
+    // the run log doesn't record would block other runs.
     for (const runId of await locks.release(state.runId, state.plan.locks, [])) await job.context.queues.enqueue(runId);
     return true;
   }

@@ -13,7 +13,7 @@ export function decideFreeze(state: RunState, stepId: string, changeFreeze: Chan
   const step = state.plan.steps.find(({ id }) => id === stepId);
   if (state.breakGlass !== undefined || step === undefined || !isChange(step) || isAlways(step)) return undefined;
   if (!hasTouched(state)) return end(state, 'refused', reason, `${fix} Then start it again: \`${state.command}\`.`);
-  // A rolling run asks before each turn.
+  // A rolling run is not paused here, because it checks for a freeze before each turn.
   if (by === 'window' || isRolling(state.plan)) return undefined;
   const stage = stageOfStep(state.plan, stepId);
   const hasCleanUp = stage !== undefined && stepsOfStage(state.plan, stage).some(isAlways);

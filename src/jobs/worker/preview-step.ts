@@ -52,7 +52,8 @@ export async function previewStep(
     return { problems: [toProblem(step.id, host, error)], isConclusive: false };
   });
   const { rank, ...facts } = PreviewFacts.parse(found?.facts ?? {});
-  // Any other step also runs on the hosts that are not chosen, so its preview must show them.
+  // The rank only counts for a step with `onlyChanged`. Any other step runs on all of its hosts, so its preview must show them
+  // all.
   const isRanked = 'onlyChanged' in step && step.onlyChanged === true;
   const nothing = { changes: [], diffs: [], problems: [], remarks: [], choices: {}, isUnreachable: false };
   return {

@@ -56,7 +56,10 @@ async function readModules(
   return { all, managed };
 }
 
-/** Returns what the host needs, in the words of `onlyFor`. A host that interrupts one cluster leaves all of its clusters. */
+/**
+ * Returns what the host needs, as values of `onlyFor` such as `packages`. A host that interrupts one cluster leaves all its
+ * clusters.
+ */
 function listNeeds({ modules, inventory }: WorkerContext, { host, changes, facts }: Preview): string[] {
   const interrupted = { host, ports: facts.interrupts ?? [] };
   const isLeaving = modules.some((module) => roleServing(module, inventory, interrupted) !== undefined);
@@ -186,7 +189,10 @@ export async function previewRolling(job: ReadJob): Promise<EventBody> {
   };
 }
 
-/** Returns the check results with which the host is compared after its turn. A cluster's are the results that allowed the turn. */
+/**
+ * Returns the check results that the host is compared with after its turn. For a cluster, these are the results that allowed the
+ * turn to start.
+ */
 async function takeBaselines(
   { context, inspector, signal }: ReadJob,
   turn: Turn,

@@ -21,7 +21,8 @@ async function advanceUnderLease(context: WorkerContext, runId: string, stop: Ab
   // Every host in progress adds a listener, and Node warns of a leak above ten.
   setMaxListeners(0, signal);
   const seen = await advance(context, runId, signal).finally(() => lease.release());
-  // The job of an event that came just before the release has found the lease taken, and has done nothing.
+  // An event may have arrived just before the lease was released. Its job found the lease taken and did nothing, so this worker
+  // advances the run again.
   if ((await readLastSeq(store, runId)) !== seen) await advanceUnderLease(context, runId, stop);
 }
 

@@ -33,8 +33,9 @@ export function requireRepository({ git }: WorkerContext): Repository {
 const RELEASE_TRAILER = /^KeyBuzz-Release: (?<app>\S{1,317}) (?<container>\S{1,63}) (?<from>\S+) (?<to>\S+)$/m;
 
 /**
- * Returns the release that a commit message records, if any. Whoever can push can write such a message. The plan of a rollback
- * only shows tags and digests, so a record that leads to another image repository is ignored.
+ * Returns the release that a commit message records, if any. Anybody who can push can forge such a message. A record that
+ * switches to another image repository is ignored, because the plan of a rollback only shows tags and digests, and approvers
+ * would not notice the switch.
  */
 function readRecord(message: string): object[] {
   const record = RELEASE_TRAILER.exec(message)?.groups ?? {};
@@ -44,7 +45,10 @@ function readRecord(message: string): object[] {
     : [];
 }
 
-/** Returns the input GIT of release-app.sh. It has our earlier releases, and the release's manifest if KeyBuzz applies it itself. */
+/**
+ * Returns the input GIT of release-app.sh, as JSON. The input lists KeyBuzz's earlier releases. It also has the release's
+ * manifest if KeyBuzz applies that manifest itself.
+ */
 export function formatGitInput(head: Revision, release?: Release): string {
   const history = head.messages.flatMap(readRecord);
   if (release?.applier !== '') return JSON.stringify({ history });
@@ -55,8 +59,8 @@ export function formatGitInput(head: Revision, release?: Release): string {
 export const hashFile = (head: Contents, line: ImageLine): string => sha256(replaceImage(head, line, ''));
 
 /**
- * Returns the manifest's line with the image of a release. The line may name the new image or `image`. Throws GitError if the
- * file is no longer what was approved.
+ * Returns the line of the manifest that names the release's image. The line must name either `image` or the release's new image.
+ * Throws GitError if the file has changed since the approved plan.
  */
 export function findApprovedLine(head: Revision, release: Release, image: string | undefined): ImageLine {
   const line = findImageLine(head, release);
@@ -79,13 +83,14 @@ const hasCommitOf = ({ messages }: Revision, { runId }: RunState): boolean =>
   messages.some((message) => message.includes(RUN_TRAILER + runId));
 
 function editForRelease(head: Revision, state: RunState, release: Release): Edit | undefined {
-  // A worker that was paused must not repeat what another has committed and reverted since.
+  // A worker that was paused must not commit the release again. Another worker may have committed and reverted it meanwhile.
   if (hasCommitOf(head, state)) return undefined;
   const { app, container, from, to } = release;
   const line = findApprovedLine(head, release, release.git?.current);
   if (line.image === to) return undefined;
   const subject = `${state.plan.verb === 'rollback' ? `Roll back ${app} to` : `Release ${app}`} ${nameVersion(to)}`;
-  // A rollback may end a version that has never served. The history leaves that version out, so no later rollback returns to it.
+  // A rollback may replace a version that has never served traffic. Such a rollback gets no record in the history, so that no
+  // later rollback returns to that version.
   const history = release.fallback === to ? [] : [`KeyBuzz-Release: ${app} ${container} ${from} ${to}`];
   const message = [subject, '', ...describePeople(state), ...history].join('\n');
   return { file: line.file, text: replaceImage(head, line, to), message };
@@ -108,7 +113,7 @@ function editForRevert(head: Revision, state: RunState, release: Release): Edit 
   return { file: line.file, text: replaceImage(head, line, fallback), message };
 }
 
-/** A short outage of the server must not leave a bad version in Git. */
+/** The pauses between the attempts to push a revert. A short outage of the Git server must not leave a bad version in Git. */
 const REVERT_PAUSES_MS = [2_000, 5_000, 15_000];
 
 async function retrying(push: () => Promise<string>, [pauseMs, ...rest]: readonly number[]): Promise<string> {
@@ -139,7 +144,7 @@ export async function commitImage(context: WorkerContext, state: RunState, step:
 /** Commits the image of a release to Git. As a rollback, it commits the previous image. */
 export const git: LocalKind<GitStep> = {
   schema: GitStep,
-  // The rollout's preview shows the commit, because only the cluster can tell which image is meant.
+  // This step previews nothing. The step `rollout` shows the commit, because only the cluster can tell which image is meant.
   preview: () => Promise.resolve({}),
   apply: ({ context, state }, step) => commitImage(context, state, step),
 };

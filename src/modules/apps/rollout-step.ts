@@ -32,8 +32,8 @@ async function previewOnMaster(job: ReadJob, step: RolloutStep, host: string, in
 }
 
 /**
- * Previews a release through Git in three moves. The cluster says which image is meant, Git says which file names it, and the
- * cluster says what else that file would change.
+ * Previews a release through Git in three phases. First, the cluster says which image is meant. Then Git says which file names
+ * that image. Last, the cluster says what else that file would change.
  */
 async function previewThroughGit(job: ReadJob, step: RolloutStep, host: string): Promise<Found> {
   const head = await requireRepository(job.context).fetch();
@@ -79,7 +79,7 @@ async function loadInputs(context: WorkerContext, state: RunState, step: Rollout
     return { RELEASE, GIT: formatGitInput(head, release) };
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    // The script decides what the problem means. It may be running already, started by a worker that has died.
+    // The problem is passed to the script instead of being thrown, because a worker that has died may have started the script.
     return { RELEASE, GIT: JSON.stringify({ problem: error.message }) };
   }
 }

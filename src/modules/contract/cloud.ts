@@ -82,7 +82,10 @@ export type PowerWork = z.infer<typeof PowerWork>;
  * the server as off and nothing accepts connections at its address any more.
  */
 export const PowerOffWork = z.object({
-  /** Stored plans have this name. Everywhere else, a fence is the fencing token of a lock. */
+  /**
+   * This work is still called `fence`, because stored plans use that name. Everywhere else, a fence is the fencing token of a
+   * lock.
+   */
   do: z.literal('fence'),
   ...PowerWork.pick({ host: true, address: true, partOf: true, bootScript: true }).shape,
   /** Ports of its services; like SSH's, they must be closed in the end. */

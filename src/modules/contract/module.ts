@@ -10,55 +10,66 @@ import type { HostWork, Step, Inputs } from './plan.ts';
 export interface Probe extends HostWork {
   script: string;
   timeoutSeconds: number;
-  /** As for a step. */
+  /** If true, all known credentials are redacted in the script's output, as for a step with `redactsAll`. */
   redactsAll?: boolean | undefined;
 }
 
-/** A credential in `<module>.env`, or in that of module `of`. */
+/** A credential in the file `<module>.env`. If `of` names another module, the credential is in that module's file. */
 export interface CredentialSpec {
   name: string;
   of?: string;
-  /** A deploy creates it from this many random bytes, in hex. Left out: an operator provides it, or `adopt` imports it. */
+  /**
+   * A deploy generates the credential from this many random bytes, in hex. Without `bytes`, an operator provides the credential,
+   * or `adopt` imports it.
+   */
   bytes?: number;
   /**
-   * Where `adopt` finds it below KEYBUZZ_IMPORT: `redis.env:REDIS_PASSWORD`. Left out: an adopted service may lack it, and
-   * scripts then run without it.
+   * Where `adopt` finds the credential below KEYBUZZ_IMPORT, such as `redis.env:REDIS_PASSWORD`. Without this field, an adopted
+   * service may lack the credential, and scripts then run without it.
    */
   importedFrom?: string;
-  /** The name of a user or database. It isn't redacted, as it is often a common word such as `keybuzz`. */
+  /** Set if the value is the name of a user or database. A name isn't redacted, as it is often a common word such as `keybuzz`. */
   isName?: true;
-  /** For the password of a second service: its name, and the fact that is `wrong-password` when it rejects ours. */
+  /**
+   * Set for the password of a second service. `fact` is the fact that is `wrong-password` when that service rejects our password.
+   */
   service?: { title: string; fact: string };
-  /** The only files on hosts that may contain it, each with mode 0640 or stricter. */
+  /** The only files on hosts that may contain the credential. Each file must have the mode 0640 or a stricter mode. */
   files: string[];
 }
 
 /**
- * The steps of a command, without the hashes of their scripts. `target` is the host or slot that it names, if any. Throws
- * ConfigError when the inventory lacks hosts, CommandError for a target that the module doesn't have.
+ * Returns the steps of a command, without the hashes of their scripts. `target` is the host or slot that the command names, if
+ * any. Throws ConfigError when the inventory lacks hosts, and CommandError for a target that the module doesn't have.
  */
 export type Operation = (inventory: Inventory, target?: string) => Step[];
 
 /** A host that is rebooted, or one of whose services is restarted. */
 export interface Restarted {
   host: string;
-  /** Left out for a reboot. */
+  /** The service that is restarted. It is missing if the whole host is rebooted. */
   service?: string;
 }
 
 /** How to take over a service that KeyBuzz didn't deploy. */
 export interface Adoption {
-  /** By role, one port of each service on its hosts, the main one first; `6432?` for a service that a cluster may lack. */
+  /**
+   * For each role, one port of each service on the role's hosts. The main service comes first. A question mark, as in `6432?`,
+   * marks a service that a cluster may lack.
+   */
   ports: Readonly<Record<string, readonly string[]>>;
-  /** `validate`, `failover` and `drill` were tested on adopted services; otherwise they are refused. */
+  /** True if `validate`, `failover` and `drill` were tested on adopted services. Otherwise these commands are refused. */
   canFailOver: boolean;
-  /** It can be checked and adopted with any number of hosts in each role. Its operations still need the usual numbers. */
+  /** The module can be checked and adopted with any number of hosts in each role. Its operations still need the usual numbers. */
   isAnySize?: true;
-  /** The only thing that `deploy` does. Until `check` passes, no node is stopped. `purpose`: "repair its HAProxy". */
+  /**
+   * The only operation that `deploy` runs on the adopted service. No node is stopped until the check `check` passes. `purpose` is
+   * a phrase for messages, such as "repair its HAProxy".
+   */
   repair?: { check: string; purpose: string; operation: Operation };
 }
 
-/** Why something must not be done now, and what to do instead: both in sentences. */
+/** Why something must not be done now, and what to do instead. Both fields are whole sentences. */
 export interface Refusal {
   reason: string;
   fix: string;
@@ -84,9 +95,9 @@ export interface Role {
   /** Exactly this many hosts, or at least this many with `isMinimum`. */
   count: number;
   isMinimum?: boolean;
-  /** Added to the error when the inventory has another number. */
+  /** Advice that is added to the error when the inventory has the wrong number of hosts. */
   advice?: string;
-  /** Sorts the hosts; default: as in the inventory. A new cluster starts on the first. */
+  /** Sorts the hosts. Defaults to the order of the inventory. A new cluster starts on the first host. */
   order?: (a: Host, b: Host) => number;
   /** The ports to open, by service. `base` makes firewall rules of them, and the check `cluster-ports` tries them. */
   ports?: Readonly<Record<string, readonly Port[]>>;
@@ -108,25 +119,25 @@ export const CHECKLIST_SECTIONS = {
 
 /** A line of the platform's checklist, which `validate` goes through. */
 export interface ChecklistLine {
-  /** Lines in `failovers` show when the last failover was, all others the results of checks. */
+  /** A line in the section `failovers` shows when the last failover was. All other lines show the results of checks. */
   section: keyof typeof CHECKLIST_SECTIONS;
   title: string;
-  /** IDs of the checks it covers; default: all. */
+  /** IDs of the checks that the line covers. Defaults to all checks. */
   checks?: readonly string[];
-  /** Names of the modules it covers; default: the module that defines the line. */
+  /** Names of the modules that the line covers. Defaults to the module that defines the line. */
   modules?: readonly string[];
 }
 
 /** What `status` and alerts say about a service as a whole, besides its checks. */
 export interface ServiceSummary {
   /**
-   * Up to four facts, each the value of a check, with what a count such as `2/3` counts: "in sync" makes it "2 of 3 in
-   * sync".
+   * Up to four facts, each of which shows the value of a check. `counts` says what a value such as `2/3` counts. With "in sync",
+   * the fact reads "2 of 3 in sync".
    */
   facts: readonly { label: string; check: string; counts?: string }[];
   /** What still works while one node is down: "Reads and writes work". */
   works: string;
-  /** What happens if one more fails: "If one more node fails, writes stop". */
+  /** What happens if one more node fails: "If one more node fails, writes stop". */
   atRisk: string;
   /** What users notice when the service is down: "Applications can't read or write". */
   outage: string;
@@ -138,11 +149,13 @@ export interface Monitoring {
   beginsWith?: string;
   /** Every host lacks the module's settings until its first deploy, which is no fault. */
   lacksSettingsAtFirst?: true;
-  /** The ID of its check of a host's disks. On KeyBuzz's own host, that check also raises the alert `disk`. */
+  /** The ID of the module's check of a host's disks. On KeyBuzz's own host, that check also raises the alert `disk`. */
   diskCheck?: string;
-  /** Its results list the services of each host. Its alert has a check for each service, instead of the module's checks. */
+  /**
+   * The module's results list the services of each host. Its alert then has one check for each service, not the module's checks.
+   */
   listsServices?: true;
-  /** Its results list the apps of the cluster. An app that vanishes from the list alerts. */
+  /** The module's results list the apps of the cluster. An app that vanishes from the list raises an alert. */
   listsApps?: true;
   /** No application depends on the module, so its outage pages nobody. */
   isBackground?: true;
@@ -152,7 +165,7 @@ export interface Monitoring {
 export const Management = z.enum(['deployed', 'adopted', 'unmanaged']);
 export type Management = z.infer<typeof Management>;
 
-/** What a module may ask the worker to find out. Nothing in it changes a host. */
+/** What a module may ask the worker to find out. None of these methods changes a host. */
 export interface Inspector {
   inventory: Inventory;
   /** Runs a module's checks. `unmounted` names the hosts on which a volume with the module's data is missing. */
@@ -183,60 +196,66 @@ export interface ScriptPreview extends ScriptReport {
 /** A module as the engine sees it: data and pure functions. `defineModule` and `defineCluster` make one. */
 export interface Module {
   name: string;
-  /** Other names that people may type for it. */
+  /** Other names that people may type for the module. */
   aliases?: readonly string[];
-  /** Its number in the platform's list. */
+  /** The module's number in the platform's list of modules. */
   number: number;
   title: string;
-  /** "Hosts are healthy". */
+  /** Set if the title is a plural, so that messages say "Hosts are healthy". */
   isPlural?: true;
-  /** The module under which overviews count it. `deploy all` and the checklist leave it out. */
+  /** The name of another module under which overviews count this module. `deploy all` and the checklist then skip this module. */
   partOf?: string;
   /** Modules that must be valid before this one. */
   requires: readonly string[];
-  /** Its checks assess each host on its own, so they can be run for some hosts only. */
+  /** True if the module's checks assess each host on its own, so that the checks can run for some of the hosts only. */
   isPerHost?: boolean;
-  /** What it does, by command: `deploy`, `deploy --prune`. `plan` comes with `deploy`, and `status` with every module. */
+  /**
+   * The module's operations by command, such as `deploy` or `deploy --prune`. A module with `deploy` also has the command `plan`,
+   * and every module has `status`.
+   */
   operations: Readonly<Record<string, Operation>>;
-  /** Names of the locks for its cluster and for what it shares with other modules. */
+  /** Names of the locks for the module's cluster, and for whatever the module shares with other modules. */
   locks: readonly string[];
   credentials: readonly CredentialSpec[];
   checks: readonly CheckSpec[];
   monitoring?: Monitoring;
-  /** Left out for modules that run no service of their own. */
+  /** What messages say about the module's service. A module that runs no service of its own doesn't have this field. */
   service?: ServiceSummary;
-  /** The hosts it needs; default: none of its own. */
+  /** The hosts that the module needs. By default, a module has no hosts of its own. */
   roles?: Roles;
   checklist?: readonly ChecklistLine[];
   /**
-   * Signs that the service is installed on a host, running or not and whoever installed it: TRACES of
-   * base/status-service.sh. Left out when the module installs no service on hosts.
+   * Signs that the service is installed on a host, even if it is stopped or somebody else installed it. They are the input TRACES
+   * of base/status-service.sh. A module that installs no service on hosts has no traces.
    */
   traces?: readonly string[];
   /** The script that looks for the traces on a host, and reports the fact `installed`. */
   tracesProbe?: Omit<Probe, 'host'>;
-  /** What the module `backup` backs up for it. */
+  /** Returns what the module `backup` backs up for this module. */
   backups?: (inventory: Inventory) => BackupSource[];
-  /** `deploy all` leaves it out: it can only be planned once the other modules run. */
+  /** `deploy all` skips the module, because its deploy can only be planned once the other modules run. */
   isDeployedAlone?: true;
-  /** For modules that offer `adopt`. */
+  /** How to adopt the module's service. Only a module that offers `adopt` has this field. */
   adoption?: Adoption;
-  /** Set by `withAdopted`. */
+  /** `withAdopted` sets this field on a module that was adopted. */
   isAdopted?: true;
   /** Every host the module touches. Throws ConfigError when the inventory lacks roles it needs. */
   hosts(inventory: Inventory): Host[];
-  /** The steps that hand over the work of a host's node before `restart` and `reboot`; none if it has no node. */
+  /** Returns the steps that hand over the work of a host's node before `restart` and `reboot`. A host without a node gets none. */
   leave?: (inventory: Inventory, restarted: Restarted) => Step[];
-  /** The steps that bring that node back, whatever happened. */
+  /** Returns the steps that bring the host's node back after `leave`, even if the work in between has failed. */
   rejoin?: (inventory: Inventory, restarted: Restarted) => Step[];
   /** The steps that follow `restart` and `reboot`, for modules whose nodes don't catch up by themselves. */
   catchUp?: (inventory: Inventory, restarted: Restarted) => Step[];
   probes(inventory: Inventory): Probe[];
   /** Probes on hosts that only look at the module from outside. If such a host is unreachable, the module is no less healthy. */
   outsideProbes?: (inventory: Inventory) => Probe[];
-  /** Its resources at Hetzner. The worker compares them with the current state; `assess` gets that as host `hetzner`. */
+  /**
+   * Returns the resources that the module should have at Hetzner. The worker compares them with the current state, and `assess`
+   * gets the comparison as the report of the host `hetzner`.
+   */
   cloud?(inventory: Inventory): DesiredCloud;
-  /** Returns exactly one result per check, in the order of `checks`; `unknown` when hosts didn't answer. */
+  /** Returns exactly one result for each check, in the order of `checks`. A result is `unknown` if its hosts were unreachable. */
   assess(inventory: Inventory, reports: readonly HostReport[]): CheckResult[];
   /**
    * Judges the preview of a script, and throws RefusedError if the change would harm the module. The worker calls the guard
@@ -250,8 +269,8 @@ export interface Module {
   /** Returns the names that people may type for the things that the checks have found, such as `shop/api`. */
   listNames?: (results: readonly CheckResult[]) => string[];
   /**
-   * The repair to run, with the reason if its safety rule forbids it now; undefined: there is none. `wanted` is a repair, a
-   * typed target, or empty for the first repair that a check names.
+   * Returns the repair to run, or undefined if there is none. The result has a `refusal` if the repair's safety rule forbids it
+   * now. `wanted` is a repair or a typed target. If `wanted` is empty, the first repair that a check names is chosen.
    */
   chooseRepair?: (
     inventory: Inventory,
@@ -271,7 +290,9 @@ export function listRequiredChecks({ checks }: Pick<Module, 'checks'>): string[]
   return checks.filter(({ isAdvisory }) => !isAdvisory).map(({ id }) => id);
 }
 
-/** An empty list when the inventory lacks the module's roles; the module's own commands report that. */
+/**
+ * Calls `find`, but returns an empty list if the inventory lacks the module's roles. The module's own commands report that fault.
+ */
 function orEmpty(find: () => string[]): string[] {
   try {
     return find();
@@ -281,12 +302,12 @@ function orEmpty(find: () => string[]): string[] {
   }
 }
 
-/** Names of a module's hosts; none when the inventory lacks its roles. */
+/** Returns the names of a module's hosts. The list is empty if the inventory lacks the module's roles. */
 export function hostsOfModule(module: Pick<Module, 'hosts'>, inventory: Inventory): string[] {
   return orEmpty(() => module.hosts(inventory).map(({ name }) => name));
 }
 
-/** Names of the hosts that a module's checks ask; none when the inventory lacks its roles. */
+/** Returns the names of the hosts that a module's checks probe. The list is empty if the inventory lacks the module's roles. */
 export function listCheckedHosts(module: Pick<Module, 'probes'>, inventory: Inventory): string[] {
   return orEmpty(() => [...new Set(module.probes(inventory).map(({ host }) => host))]);
 }

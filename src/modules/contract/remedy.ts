@@ -5,7 +5,7 @@ import type { Module } from './module.ts';
 export interface Remedy {
   /** A command whose plan addresses the cause, or `services <host>`, which leads to logs and restart. */
   command?: string;
-  /** What `command` leads to. */
+  /** The kind of remedy that `command` carries out. */
   kind?: 'named-repair' | 'configuration' | 'service-restart';
   /** What a person has to do, in sentences. */
   fix?: string;

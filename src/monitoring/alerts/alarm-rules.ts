@@ -11,26 +11,26 @@ export interface Observation extends Explanation {
   severity: Severity;
 }
 
-/** A check alarms after `bad` bad answers among the newest `of`, until `bad` good ones in a row. */
+/** A check starts to alarm when `bad` of its newest `of` results have failed. It stops after `bad` good results in a row. */
 export interface AlarmRule {
   bad: number;
   of: number;
-  /** The check is repeated regularly, so that flapping can be told from a steady state. */
+  /** True if the check is repeated regularly, so that flapping can be told from a steady state. */
   isRepeated: boolean;
   /** An unchanged result counts only once within this time, because several modules may probe the same host. */
   apartMs: number;
 }
 
-/** Three of five: one lost answer raises no alert, and one good answer in between does not prevent it. */
+/** Alarms at three failures in five results. One lost result raises no alert, and one good result in between prevents none. */
 export const CHECK_RULE: AlarmRule = { bad: 3, of: 5, isRepeated: true, apartMs: 0 };
-/** Sources that only report certain facts raise the alert with their first report. */
+/** The rule for sources whose reports need no confirmation. The first failure raises the alert. */
 export const REPORTED_RULE: AlarmRule = { bad: 1, of: 1, isRepeated: false, apartMs: 0 };
 
-/** Number of answers remembered. */
+/** How many results are remembered for each check. */
 const RECENT = 20;
-/** A check flaps when the remembered answers changed this often: two problems that were each resolved. */
+/** A check flaps when its remembered results have changed this often. Four changes are two problems that were both resolved. */
 const FLAPS_FROM = 4;
-/** It is steady again when they changed at most this often. */
+/** A flapping check is steady again when its remembered results have changed at most this often. */
 const STEADY_TO = 1;
 
 const TEXT_CHARS_MAX = 300;
@@ -41,7 +41,7 @@ export function isFailing({ answer }: Pick<Observation, 'answer'>): boolean {
   return answer === 'fail' || answer === 'unknown';
 }
 
-/** Its newest answer has counted as bad, but it doesn't alarm yet. */
+/** True if the check's newest result has counted as a failure, but the check doesn't alarm yet. */
 export function isSuspect({ recent, isAlarming }: CheckState): boolean {
   return !isAlarming && recent.endsWith('1');
 }
@@ -51,7 +51,7 @@ function turnsIn(recent: string): number {
 }
 
 function isAlarm(previous: CheckState | undefined, recent: string, isFlapping: boolean, rule: AlarmRule): boolean {
-  // A good answer starts no alarm: the alert would have no cause to name.
+  // A good result starts no alarm, because the alert would have no cause to name.
   if (isFlapping) return previous?.isAlarming === true || recent.endsWith('1');
   if (previous?.isAlarming === true) return recent.slice(-rule.bad).includes('1') || recent.length < rule.bad;
   return Array.from(recent.slice(-rule.of)).filter((bit) => bit === '1').length >= rule.bad;
@@ -64,7 +64,7 @@ function shortened(observation: Observation) {
   return { answer, severity, value, text, ...pickExplanation(observation) };
 }
 
-/** True when the same answer was counted just before. */
+/** True if an equal result was counted less than `apartMs` ago. */
 function isDuplicate(previous: CheckState, bad: boolean, at: string, { apartMs }: AlarmRule): boolean {
   const isSame = previous.recent.at(-1) === (bad ? '1' : '0');
   return isSame && Math.abs(Date.parse(at) - Date.parse(previous.countedAt)) < apartMs;
@@ -110,7 +110,7 @@ export function noted(
     ...shortened(observation),
     since,
     heldBy,
-    // The unreachable host explains the bad answers before it, too: counting starts again afterwards.
+    // The unreachable host also explains the earlier failures, so the count starts again from zero.
     recent: heldBy === '' ? before.recent : '',
     countedAt: before.countedAt,
     isAlarming: before.isAlarming,

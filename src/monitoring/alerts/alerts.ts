@@ -43,7 +43,7 @@ interface AlertDecision {
 interface SilenceDecision extends AlertDecision {
   seconds: number;
   reason: string;
-  /** The subject may be silenced although it has never had an alert. */
+  /** True if the subject may be silenced even if it has never had an alert. */
   mayBeQuiet: boolean;
 }
 
@@ -61,7 +61,7 @@ function decisionMethods(store: AlertStore, logs: LogStore) {
         return found;
       });
       const { state } = await store.apply(subject, { type: 'acknowledge', at: now(), person }, interaction);
-      // The interaction is repeated, and a new failure has voided its acknowledgement since.
+      // This happens if the interaction was delivered twice, and a new failure has voided the acknowledgement in between.
       if (state.alert !== undefined && state.alert.acknowledged === undefined) throw staleInteraction();
       return state;
     },

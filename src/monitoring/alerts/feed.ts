@@ -35,7 +35,10 @@ export async function endChecks(
   return (await store.apply(state.subject, { type: 'forget', at: await store.now(), keys, why })).state;
 }
 
-/** A new failure voids an acknowledgement, so the person has seen every failure that this function ends. */
+/**
+ * Ends the failures that only an acknowledgement can end (`endsOnAck`). The person has seen all of these failures, because a new
+ * failure voids the acknowledgement.
+ */
 async function endAcknowledged(store: Store, { subject, endsOnAck }: AlertSource<never>) {
   let state = await store.subject(subject);
   const confirmed: string[] = [];

@@ -9,18 +9,18 @@ import type { LogStore } from '../../jobs/store/run-log.ts';
 /** The monitor's latest results of one module. */
 export const LatestResults = z.object({
   module: z.string(),
-  /** When it was checked, ISO 8601, UTC. */
+  /** When the module was checked, ISO 8601, UTC. */
   at: z.string(),
   results: z.array(CheckResult),
   /** Unreachable hosts, and why. */
   unreachable: z.array(HostProblem),
-  /** Why it could not be checked at all, a sentence; empty when it was. */
+  /** A sentence that says why the module could not be checked at all. It is empty if the module was checked. */
   problem: z.string(),
-  /** True: no host has the service installed, running or not. Otherwise one has, or not every host responded. */
+  /** True if no host has the service installed, whether running or stopped. It is only true if every host has responded. */
   isAbsent: z.boolean().optional(),
-  /** True: the inventory lacks its hosts, and it was never deployed or adopted. */
+  /** True if the inventory lacks the module's hosts, and the module was never deployed or adopted. */
   lacksHosts: z.boolean().optional(),
-  /** True: none of its hosts is enrolled. */
+  /** True if none of the module's hosts is enrolled. */
   isUnenrolled: z.boolean().optional(),
   /** True before the first deploy of a module that `lacksSettingsAtFirst`. Its failing checks are no fault then. */
   isUnmanaged: z.boolean().optional(),

@@ -5,11 +5,11 @@ const VARIABLES = ['KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL'];
 
 /** What other processes know about the pager, whose URLs only the bot has. Every method may throw ExternalError. */
 interface PagerState {
-  /** Records which of the two variables are set. Returns those that no longer are. */
+  /** Records which of the two variables for paging URLs are set. Returns the variables that were set before and no longer are. */
   register(variables: readonly string[]): Promise<string[]>;
-  /** Records why the last POST to a variable's URL failed; empty: it succeeded. */
+  /** Records why the last POST to a variable's URL has failed. An empty `failure` records a success. */
   record(variable: string, failure: string): Promise<void>;
-  /** Why nobody may be woken, in sentences; empty when paging works. */
+  /** Returns sentences that say why a page might reach nobody. The text is empty if paging works. */
   warning(): Promise<string>;
 }
 

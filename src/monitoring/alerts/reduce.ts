@@ -12,28 +12,28 @@ import {
   type CheckState,
 } from './state.ts';
 
-/** What can happen to a subject; `at` is ISO 8601, UTC. */
+/** Something that happens to a subject. `at` is its time, ISO 8601, UTC. */
 export type AlertInput =
   | {
       type: 'observed';
       at: string;
       observations: readonly Observation[];
-      /** These are all checks: any other one no longer exists. */
+      /** True if the observations list all checks of the subject. Any other check no longer exists. */
       isWhole: boolean;
       rule: AlarmRule;
-      /** It follows the previous check within seconds, so it doesn't add to how long a host has been unreachable. */
+      /** True if this round follows the previous round within seconds. It then doesn't add to how long a host was unreachable. */
       isRecheck?: boolean;
       /** Unreachable hosts of the subject. */
       unreachable: readonly string[];
-      /** Why bad answers do not count; empty when they do. */
+      /** Why failures don't count now. It is empty if they count. */
       suppressedBy: string;
     }
   | { type: 'acknowledge'; at: string; person: Person }
   | { type: 'silence'; at: string; person: Person; until: string; reason: string }
   | { type: 'unsilence'; at: string; person: Person }
-  /** These checks no longer exist; `why` is a sentence. */
+  /** The checks in `keys` no longer exist. `why` is a sentence that explains this. */
   | { type: 'forget'; at: string; keys: readonly string[]; why: string }
-  /** What was last reported this long ago no longer counts. */
+  /** A check that was last reported `afterMs` ago, or earlier, no longer counts. */
   | { type: 'expire'; at: string; afterMs: number }
   /** Time has passed. */
   | { type: 'tick'; at: string; escalateAfterMs: number };
@@ -48,7 +48,7 @@ type Observed = Extract<AlertInput, { type: 'observed' }>;
 export interface Reduced {
   state: SubjectState;
   events: AlertEvent[];
-  /** The alert that has changed: the open one, or the one that was just resolved. */
+  /** The alert that has changed. It is the open alert, or the alert that was just resolved. */
   changed: Alert | undefined;
 }
 
@@ -72,12 +72,12 @@ function setAlert(draft: Draft, alert: Alert): void {
   draft.changed = alert;
 }
 
-/** True once the alert was escalated; what joins it then can escalate it again. */
+/** True once the alert was escalated. A check that joins the alert afterwards can escalate it again. */
 function isEscalated({ escalatedAt, alarmedAt }: Alert): boolean {
   return (escalatedAt.at(-1) ?? '') >= alarmedAt;
 }
 
-/** An alert may stay open for months, while pods with ever new names join and leave it. */
+/** Drops the oldest resolved checks. An alert may stay open for months, while pods with ever new names join and leave it. */
 function dropOldChecks(checks: Alert['checks']): Alert['checks'] {
   const times = Object.values(checks).flatMap(({ resolvedAt }) => resolvedAt ?? []);
   const limit = times.sort().at(-RESOLVED_CHECKS_KEPT - 1);
@@ -87,7 +87,7 @@ function dropOldChecks(checks: Alert['checks']): Alert['checks'] {
   );
 }
 
-/** A check starts to alarm: it opens an alert, or joins the open one. */
+/** Opens an alert for a check that starts to alarm, or adds the check to the open alert. */
 function joinAlert(draft: Draft, key: string, current: CheckState): void {
   const { state, at } = draft;
   const { answer, value, text, severity, since, isFlapping } = current;
@@ -121,7 +121,8 @@ function joinAlert(draft: Draft, key: string, current: CheckState): void {
   const { acknowledged, ...open } = state.alert;
   const voided = acknowledged === undefined ? [] : [{ person: acknowledged.person, at, check: key }];
   const joins = [...(open.joins ?? []), { at, text, severity }].slice(-JOINS_KEPT);
-  // Otherwise the time to acknowledge it runs on: a problem that spreads must not postpone its escalation.
+  // The time to acknowledge only restarts after an acknowledgement or an escalation. A problem that spreads must not postpone its
+  // own escalation.
   const isNewAlarm = acknowledged !== undefined || isEscalated(state.alert);
   setAlert(draft, {
     ...open,
@@ -146,16 +147,16 @@ function updateCheck(draft: Draft, key: string, previous: CheckState, current: C
   const left = current.isAlarming ? {} : { resolvedAt: at };
   const evidence = { answer, value, text, severity, ...pickExplanation(current) };
   const check = {
-    // A check that passes keeps what was wrong: the resolved alert still names it.
+    // A check that passes keeps the text of its failure, so that the resolved alert still names what was wrong.
     ...(isFailing(current) ? evidence : { ...known, isRecovering: true as const }),
     since,
     isFlapping,
     turns: known.turns + turned,
     ...left,
   };
-  // A resolved alert is kept for longer than the log of an app may be.
+  // The log lines are deleted, because a resolved alert is kept for longer than the log of an app may be kept.
   if (!current.isAlarming) delete check.log;
-  // Repeated checks bring new evidence each time; only a new explanation is worth an edit.
+  // A repeated check has a new text each time, so only a new explanation is worth an edit of the message.
   const isReworded = draft.isRepeated
     ? !isDeepStrictEqual(pickExplanation(previous), pickExplanation(current))
     : previous.text !== text;
@@ -177,7 +178,7 @@ function setCheckState(draft: Draft, key: string, current: CheckState): void {
   else if (previous?.isAlarming === true) updateCheck(draft, key, previous, current);
 }
 
-/** Resolves the alert when nothing alarms any more; the next alarm opens another one. */
+/** Resolves the alert when no check alarms any more. The next alarm opens a new alert. */
 function resolve(draft: Draft): void {
   const { alert, ...state } = draft.state;
   if (alert === undefined || Object.values(state.watches).some(({ isAlarming }) => isAlarming)) return;
@@ -187,8 +188,9 @@ function resolve(draft: Draft): void {
 }
 
 /**
- * The host that explains a bad answer: it became unreachable when the answer turned bad, or shortly before. What turns
- * bad or worse while the host is known to be down is a separate problem, and so is an outage that lasts.
+ * Returns the host that explains a failure, or an empty text. Such a host became unreachable when the check began to fail, or
+ * shortly before. A check that fails or gets worse while the host is known to be down is a separate problem. An outage that lasts
+ * is a separate problem, too.
  */
 function explainingHost(
   state: SubjectState,
@@ -203,8 +205,8 @@ function explainingHost(
 }
 
 /**
- * Updates `downSince`. A new outage ends a module's acknowledgement: whoever saw it degraded has not seen it down, even if
- * the same check says so.
+ * Updates `downSince`. A new outage voids the acknowledgement of a module's alert, even if no new check fails. The person who
+ * acknowledged a degraded module has not seen that the module is down.
  */
 function trackOutage(draft: Draft): void {
   const { subject, alert, watches, suppressedBy } = draft.state;
@@ -258,7 +260,7 @@ function dropCheckStates(draft: Draft, isGone: (key: string) => boolean): void {
   if (left.length < all.length) draft.state = { ...draft.state, watches: Object.fromEntries(left) };
 }
 
-/** Removes checks. Without any left, nothing updates the unreachable hosts and the suppression: both are cleared. */
+/** Removes checks. If no check is left, it also clears the unreachable hosts and the suppression, which nothing would update. */
 function forgetChecks(draft: Draft, { keys, why }: Extract<AlertInput, { type: 'forget' }>): void {
   forget(draft, (key) => keys.includes(key), why);
   resolve(draft);
@@ -291,7 +293,7 @@ function endSilence(draft: Draft, who: string): void {
   if (state.alert !== undefined) setAlert(draft, { ...state.alert, alarmedAt: draft.at, unattendedSince: draft.at });
 }
 
-/** After the clock was set back, what lies in the future counts from now. */
+/** Corrects the times that lie in the future after the clock was set back, so that they count from now. */
 function followClock(draft: Draft): void {
   const { at } = draft;
   const { alert, silence } = draft.state;

@@ -7,8 +7,9 @@ import type { LogStore } from '../../jobs/store/append.ts';
 import { createKeys } from '../../jobs/store/keys.ts';
 
 /**
- * Deletes an unchanged subject, but not while its newest alert is stored: its numbers start again at 1.
- * KEYS: subjects, versions, its newest alert. ARGV: subject, expected version.
+ * Deletes a subject unless it has changed meanwhile. The subject stays while its newest alert is stored, because the numbers of a
+ * deleted subject's alerts start again at 1.
+ * KEYS: subjects, versions, the subject's newest alert. ARGV: subject, expected version.
  */
 const DELETE = `
 if redis.call('HGET', KEYS[2], ARGV[1]) ~= ARGV[2] or redis.call('EXISTS', KEYS[3]) == 1 then return end
@@ -30,7 +31,7 @@ function isEmpty({ alert, silence, watches }: SubjectState): boolean {
 /** Deletes what was resolved long ago. KeyBuzz's own subjects are few and stay, so that their alerts keep counting up. */
 export async function pruneAlerts({ redis, prefix, clock }: LogStore, alerts: AlertStore): Promise<void> {
   const keys = createKeys(prefix);
-  // Read before the states, which are then at least as new.
+  // The versions are read before the states, so that each state is at least as new as its version.
   const versions = await redis.hgetall(keys.alertVersions);
   for (const state of await alerts.subjects()) {
     const { subject, opened } = state;

@@ -2,17 +2,17 @@ import * as z from 'zod';
 import { CheckStatus, Explanation } from '../../modules/contract/checks.ts';
 import { Person } from '../../jobs/run/events.ts';
 
-/** Unreachable hosts, whichever module probed them. */
+/** The subject of the alerts about unreachable hosts, whichever module has probed them. */
 export const HOSTS_SUBJECT = 'hosts';
-/** Actions at Hetzner that no run made. */
+/** The subject of the alerts about actions at Hetzner that no run has requested. */
 export const HETZNER_SUBJECT = 'hetzner';
-/** The one check of that subject that is no action. It fails when Hetzner's API can't be read. */
+/** The key of the check that fails when Hetzner's API can't be read. Every other check of the subject `hetzner` is an action. */
 export const HETZNER_API_CHECK = 'api';
-/** Modules that are no longer checked. */
+/** The subject of the alerts about modules that are no longer checked. */
 export const MONITOR_SUBJECT = 'monitor';
-/** KeyBuzz's Redis has lost its data. */
+/** The subject of the alert that KeyBuzz's Redis has lost its data. */
 export const DATABASE_SUBJECT = 'database';
-/** Alerts of Alertmanager that have no label to group them by. */
+/** The subject of those alerts from Alertmanager that have no label to group them by. */
 export const ALERTMANAGER_SUBJECT = 'alertmanager';
 /** Keeps Alertmanager's other subjects apart from those of the modules. */
 export const ALERTMANAGER_PREFIX = 'am-';
@@ -26,20 +26,20 @@ const SEVERITIES = ['warning', 'critical'] as const;
 export const Severity = z.enum(SEVERITIES);
 export type Severity = z.infer<typeof Severity>;
 
-/** The state of one check of a subject: a check of a module, a host, an alert of Alertmanager. */
+/** The state of one check of a subject. Such a check stands for a module's check, a host, or an alert from Alertmanager. */
 const CheckState = z.object({
   answer: CheckStatus,
   value: z.string(),
   text: z.string(),
   ...Explanation.shape,
   severity: Severity,
-  /** The newest answers that count, oldest first: 1 is bad, 0 is good. */
+  /** The newest results that count, oldest first. In `0011`, two good results are followed by two failures. */
   recent: z.string(),
-  /** When the newest of them was counted, ISO 8601, UTC; empty: never. */
+  /** When the newest result was counted, ISO 8601, UTC. It is empty if no result has been counted. */
   countedAt: z.string().default(''),
-  /** Since when it has been good or bad, ISO 8601, UTC. */
+  /** Since when the check has been passing, or since when it has been failing, ISO 8601, UTC. */
   since: z.string(),
-  /** The unreachable host that explains a bad answer; empty: there is none. */
+  /** The unreachable host that explains the check's failure. It is empty if no host explains the failure. */
   heldBy: z.string(),
   isAlarming: z.boolean(),
   isFlapping: z.boolean(),
@@ -55,42 +55,42 @@ const AlertCheck = z.object({
   severity: Severity,
   since: z.string(),
   isFlapping: z.boolean(),
-  /** How often it turned from good to bad or back while the alert was open. */
+  /** How often the check has changed between passing and failing while the alert was open. */
   turns: z.number().int(),
-  /** Its newest answer is good, but it takes more of them to leave the alert. */
+  /** Set if the check's newest result is good, but the check needs more good results to leave the alert. */
   isRecovering: z.literal(true).optional(),
-  /** When it left the alert. */
+  /** When the check left the alert. */
   resolvedAt: z.string().optional(),
-  /** It left because Alertmanager stopped repeating it, so it may not be over. */
+  /** Set if the check left the alert because Alertmanager stopped repeating it. The problem may not be over. */
   hasExpired: z.literal(true).optional(),
 });
 const Signed = z.object({ person: Person, at: z.string() });
 
 export type AlertCheck = z.infer<typeof AlertCheck>;
 
-/** One problem of one subject, from its first alarm until nothing of it alarms. */
+/** One problem of one subject. The alert lasts from the first alarm until none of the subject's checks alarms. */
 export const Alert = z.object({
-  /** `redis-12`. */
+  /** The subject and the alert's number, such as `redis-12`. */
   id: z.string(),
   subject: z.string(),
   openedAt: z.string(),
   /**
-   * The time to acknowledge it starts here: when it opened, when something joined it after it was acknowledged or
-   * escalated, or when its silence ended.
+   * When the time to acknowledge the alert began. That time begins when the alert opens, and again when its silence ends. It also
+   * begins again when a check joins an alert that was acknowledged or escalated.
    */
   alarmedAt: z.string(),
-  /** The failures that joined it after it had opened, newest last. */
+  /** The failures that joined the alert after it had opened, newest last. */
   joins: z.array(z.object({ at: z.string(), text: z.string(), severity: Severity })).optional(),
   resolvedAt: z.string().optional(),
-  /** Since when one of its checks has shown that a module is down, or may be. */
+  /** Since when one of the alert's checks has shown that a module is down, or may be down. */
   downSince: z.string().optional(),
-  /** When its newest acknowledgement or silence ended. */
+  /** When the alert's newest acknowledgement or silence ended. */
   unattendedSince: z.string().optional(),
   acknowledged: Signed.optional(),
   /** Acknowledgements that ended because something new joined, newest last. */
   voided: z.array(z.object({ person: Person, at: z.string(), check: z.string() })),
   escalatedAt: z.array(z.string()),
-  /** It was silenced at some time, so it may never have been posted. */
+  /** True if the alert was silenced at some time, so that it may never have been posted. */
   wasSilenced: z.boolean(),
   checks: z.record(z.string(), AlertCheck),
 });
@@ -101,16 +101,16 @@ const Silence = z.object({ ...Signed.shape, until: z.string(), reason: z.string(
 /** What an alert is about: a module, the hosts, the monitor itself, or what Alertmanager groups under one name. */
 export const SubjectState = z.object({
   subject: z.string(),
-  /** Number of alerts it has had, which is also the newest one's number. */
+  /** How many alerts the subject has had. This is also the number of its newest alert. */
   opened: z.number().int(),
   /** The state of each check, by its key. Redis and `--json` have the field under this name. */
   watches: z.record(z.string(), CheckState),
-  /** Unreachable hosts, and for how many checks in a row. */
+  /** For each unreachable host, the number of rounds in a row in which it was unreachable. */
   unreachable: z.record(z.string(), z.number().int()),
   /** The open alert. */
   alert: Alert.optional(),
   silence: Silence.optional(),
-  /** Why bad answers do not count now: a sentence; empty when they do. */
+  /** A sentence that says why failures don't count now. It is empty if they count. */
   suppressedBy: z.string(),
 });
 export type SubjectState = z.infer<typeof SubjectState>;
@@ -137,9 +137,9 @@ export const AlertEvent = z.object({
   type: z.enum(ALERT_EVENTS),
   at: z.string(),
   subject: z.string(),
-  /** The open alert; empty when there was none. */
+  /** The ID of the open alert. It is empty if no alert was open. */
   alert: z.string(),
-  /** What it is about, or who did it. */
+  /** What the event is about, such as the key of a check, or the name of the person who acted. */
   what: z.string(),
   text: z.string(),
 });
@@ -150,7 +150,7 @@ export function newSubject(subject: string): SubjectState {
   return { subject, opened: 0, watches: {}, unreachable: {}, suppressedBy: '' };
 }
 
-/** The active silence; undefined: there is none. */
+/** Returns the active silence, or undefined if the subject is not silenced. */
 export function silenceAt(state: SubjectState, nowMs: number): SubjectState['silence'] {
   const { silence } = state;
   return silence !== undefined && Date.parse(silence.until) > nowMs ? silence : undefined;
@@ -161,7 +161,7 @@ export function alarming(alert: Alert): [name: string, check: AlertCheck][] {
   return Object.entries(alert.checks).filter(([, check]) => check.resolvedAt === undefined);
 }
 
-/** The highest severity of the checks that still alarm, or of all once the alert is resolved. */
+/** Returns the highest severity of the checks that still alarm. For a resolved alert, all of its checks count. */
 export function findSeverity(alert: Alert): Severity {
   const open = alarming(alert);
   const of = open.length > 0 ? open : Object.entries(alert.checks);

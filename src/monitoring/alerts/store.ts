@@ -37,7 +37,7 @@ end
 for i = 9, #ARGV do redis.call('XADD', KEYS[3], 'MAXLEN', '~', ARGV[7], '*', 'event', ARGV[i]) end
 return 1`;
 
-/** Subjects and alerts in KeyBuzz's Redis. Every method throws ExternalError when it does not answer. */
+/** Subjects and alerts in KeyBuzz's Redis. Every method throws ExternalError when Redis does not answer. */
 export interface AlertStore {
   subjects: () => Promise<SubjectState[]>;
   subject: (name: string) => Promise<SubjectState>;
@@ -92,7 +92,7 @@ function createSerializer() {
   };
 }
 
-/** Stores a reduced state unless the subject has another version by now. Returns whether it did. */
+/** Stores a subject's new state and returns true. Returns false and stores nothing if another process has written first. */
 async function write(
   { redis, prefix, replicated }: LogStore,
   { version, before, interaction }: Writing,
@@ -108,7 +108,7 @@ async function write(
     keys.alertLog,
     keys.alertOutbox,
     keys.alert(id),
-    // Redis checks the rights to all keys of a script, and the bot has none to idempotency keys.
+    // Redis checks the ACL for every key that is passed to a script, and the bot may not access the idempotency keys.
     interaction === undefined ? keys.alertSubjects : keys.idempotency(interaction),
     keys.alertMessageRefs(id),
     before.subject,
@@ -125,7 +125,7 @@ async function write(
   return taken === 1;
 }
 
-/** `enqueue` is called with the id of each alert that has changed; it is not awaited. */
+/** Opens the store. It calls `enqueue` with the ID of each alert that has changed, and doesn't wait for that call. */
 export function openAlertStore(store: LogStore, enqueue: (id: string) => void): AlertStore {
   const { redis, prefix, replicated } = store;
   const keys = createKeys(prefix);
@@ -134,7 +134,7 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
 
   async function change(name: string, input: AlertInput, interaction?: string): Promise<Reduced> {
     for (;;) {
-      // Read the version first: the state is then at least as new, and a write with an outdated version is refused.
+      // The version is read first, so the state is at least as new as the version. A write with an outdated version is refused.
       const version = (await redis.hget(keys.alertVersions, name)) ?? '0';
       const isRepeated = interaction !== undefined && (await idempotency.isKnown(interaction));
       const before = parseSubject(name, await redis.hget(keys.alertSubjects, name));
@@ -172,7 +172,7 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
       redis,
       replicated,
       toKey: (id) => keys.alertMessageRefs(id),
-      // As long as the alert: the message of one that was silenced for a month is still edited afterwards.
+      // The message refs are kept as long as the alert, because its message is still edited after a silence of a month.
       expiry: { seconds: KEPT_SECONDS, with: (id) => keys.alert(id) },
     }),
   };

@@ -35,7 +35,7 @@ function isCovered({ modules, inventory }: Platform, subjects: readonly SubjectS
   });
 }
 
-/** Names the modules on whose hosts a failed service awaits confirmation. The state is that of `servicesSource`. */
+/** Names the modules on whose hosts a failed service awaits confirmation. It takes the state of the subject of `servicesSource`. */
 export function listSuspectModules({ modules, inventory }: Platform, { watches }: SubjectState): string[] {
   const hosts = Object.entries(watches).flatMap(([key, check]) => (isSuspect(check) ? [parseHost(key)] : []));
   return modules
@@ -81,7 +81,8 @@ async function* observe(round: Round, poll: Poll): AsyncIterable<Report> {
       ...gone.filter(({ service }) => service?.host === host && isOurs(service)).map(observeGone),
       ...observeUrls(round, host),
     ];
-    // When a module takes over, we drop the failures counted so far. They would add up and look like flapping.
+    // When a module's own alert starts to report a service, we drop the failures that were counted here. Otherwise the failures
+    // would add up and look like flapping.
     const handedOver = down.filter((service) => !isOurs(service)).map(formatKey);
     const recovering = Object.entries(watches)
       .filter(([key, { recent }]) => parseHost(key) === host && recent.includes('1'))

@@ -27,15 +27,19 @@ interface Suppression {
   why: string;
 }
 
-/** The modules that a person's lock suppresses: the one of that name, or else all that take the lock. */
+/**
+ * Returns the modules that a person's lock suppresses. A lock that is named like a module suppresses only that module. Any other
+ * lock suppresses all modules that take the lock.
+ */
 function findSuppressedModules(lock: string, modules: readonly Module[]): Module[] {
   const named = modules.filter(({ name }) => name === lock);
   return named.length > 0 ? named : modules.filter(({ locks }) => locks.includes(lock));
 }
 
 /**
- * The plan that a run is carrying out, or one for each host that has its turn. None for a paused run, though it keeps its locks, and for one that has
- * ended or lost its log: the sweep will release its locks.
+ * Returns the plan that a run is carrying out. For a rolling run, it returns one plan for each host that has its turn. A paused
+ * run has no such plan, although it keeps its locks. Neither has a run that has ended or lost its log, whose locks the sweep will
+ * release.
  */
 async function readRunningPlans(context: WorkerContext, run: string): Promise<Plan[]> {
   try {
@@ -55,7 +59,7 @@ function checkedBy(steps: readonly Step[]): string[] {
 }
 
 function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Omit<Suppression, 'why'> {
-  // A run over several modules suppresses only the one that holds this lock now.
+  // A run over several modules only suppresses the module whose stage holds this lock now.
   const held = listStages(plan).filter(({ locks }) => locks.includes(lock));
   const steps = held.flatMap((stage) => stepsOfStage(plan, stage));
   const names = new Set([...held.map(({ module }) => module), ...checkedBy(steps)]);
@@ -81,7 +85,7 @@ function listSuppressions(context: WorkerContext, holder: Holder, plans: readonl
   }));
 }
 
-/** Suppressions by maintenance locks and running changes: each covers its module, not others with the same lock. */
+/** Returns what maintenance locks and running changes suppress. Each covers its own module, but not other modules with its lock. */
 export async function readSuppressions(context: WorkerContext): Promise<Suppressions> {
   const holders = await context.locks.list();
   const found: Suppression[] = [];
@@ -104,9 +108,9 @@ interface HostStates {
 }
 
 /**
- * The unreachable hosts that excuse a module's failed checks. A suppressed host without an alert only excuses modules
- * that are suppressed themselves: otherwise nobody would be alerted at all. A host that an approved run turns off
- * excuses every module.
+ * Returns the unreachable hosts that excuse a module's failed checks. A suppressed host without an alert only excuses the modules
+ * that are suppressed themselves, because otherwise nobody would be alerted at all. A host that an approved run turns off excuses
+ * every module.
  */
 export function listExcusedHosts(module: string, { unreachable, suppressions, hosts }: HostStates): string[] {
   if (suppressions.modules.has(module)) return [...unreachable];

@@ -69,7 +69,10 @@ async function track(round: Round, { state, confirmed }: Poll, update: (before: 
   return missed;
 }
 
-/** A unit that is down may leave the list by recovering, so it only counts if it was listed while it ran. */
+/**
+ * True if the service must stay in the list. A unit that is down may leave the list by recovering, so a unit is only expected if
+ * it was listed while it ran.
+ */
 function isExpected({ runtime, state, isStale, isTemporary }: HostService, wasSeen: boolean): boolean {
   if (isTemporary === true || state === 'exited') return false;
   return wasSeen || state === 'running' || (runtime === 'docker' && !isStale);

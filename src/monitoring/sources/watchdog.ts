@@ -20,7 +20,7 @@ export function isRecent(monitored: Monitored, latestResults: readonly LatestRes
 
 interface Input {
   alerts: Pick<Alerts, 'monitored' | 'latestResults'>;
-  /** Starts empty. For each module, the source keeps the `uninterruptedMs` of the first poll that found it monitored. */
+  /** For each module, the `uninterruptedMs` of the first poll that found the module monitored. The caller passes an empty map. */
   firstSeenMs: Map<string, number>;
 }
 

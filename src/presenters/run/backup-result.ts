@@ -19,7 +19,10 @@ function describeBackups({ steps }: RunState): Text[] {
   return [...measured(steps).map(({ text }) => quoted(text)), ...commands];
 }
 
-/** The result of a run that has taken, tested or restored backups. If it did nothing else, a bad backup fails it. */
+/**
+ * The result of a run that has taken, tested or restored backups. A run that did nothing else is shown as failed if a backup is
+ * bad.
+ */
 export function backupResult(state: RunView): Message {
   const lines = describeBackups(state);
   const { module, steps } = state.plan;

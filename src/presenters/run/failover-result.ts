@@ -51,7 +51,7 @@ interface Move {
   to: string | undefined;
 }
 
-/** What a command claims about a move. `short` begins the notification. */
+/** Returns what a command's report says about the move of a primary. `short` is the beginning of the notification. */
 type Claim = (move: Move) => { title: string; short: string; lines?: Text[] };
 
 /** The report of a successful run whose outage was measured: the claim, then its proof by test writes. */

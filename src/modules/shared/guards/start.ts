@@ -8,7 +8,7 @@ import { roleServing } from '../../contract/services.ts';
 
 // These guards refuse to start a node when the start would hang, or would put the cluster's data at risk.
 
-/** The refusal names the remedy for the `results`. */
+/** Returns a refusal with this reason. Its fix is the remedy for the failed checks in `results`. */
 function refusal(module: Module, reason: string, results: readonly CheckResult[]): RefusedError {
   const { command = `status ${module.name}`, fix = `Type \`${command}\`.` } = findRemedy(module, results);
   return new RefusedError(`${reason}.`, { code: FUTILE, fix });

@@ -14,7 +14,8 @@ const code = RESTART_UNSAFE;
 
 function requirePeers(module: Module, host: string, peers: readonly string[], { results, hosts }: CheckReport): void {
   const stopped = results.flatMap((result) => result.stopped ?? []);
-  // During an outage nothing is left to protect. Otherwise, nodes that all hang could never be restarted.
+  // During an outage, a stopped or hung node may be restarted, because nothing is left to protect. Without this exception, no
+  // node could be restarted when all nodes hang.
   const isOut = findOutages(module.checks, results).some(({ answer }) => answer === 'fail');
   if (isOut && stopped.some((one) => one.host === host)) return;
   const down = stopped.find((one) => peers.includes(one.host));
@@ -28,7 +29,7 @@ function requirePeers(module: Module, host: string, peers: readonly string[], { 
   throw new RefusedError(`Can't check the other nodes of ${module.title}: ${unknown.reason}`, { code, fix });
 }
 
-/** Refuses to stop the last host of its role that works. If this host is faulty too, there is nothing to lose. */
+/** Refuses to stop the last working host of a role. A host that is faulty itself may stop, because there is nothing to lose. */
 function requireWorkingPeer({ name }: Module, host: string, peers: readonly string[], { results }: CheckReport): void {
   const failing = results.filter(
     ({ faulty }) => faulty !== undefined && !faulty.includes(host) && peers.every((peer) => faulty.includes(peer)),
@@ -38,7 +39,7 @@ function requireWorkingPeer({ name }: Module, host: string, peers: readonly stri
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
 
-/** A peer whose disk takes no writes may still serve, but not for long. */
+/** Refuses to stop a node while a peer's disk accepts no writes. Such a peer may still serve, but not for long. */
 function requireWritablePeers(module: Module, host: string, peers: readonly string[], { results }: CheckReport): void {
   const causes = module.checks.filter(({ isCause }) => isCause).map(({ id }) => id);
   const failing = results.filter(
@@ -49,14 +50,14 @@ function requireWritablePeers(module: Module, host: string, peers: readonly stri
   throw new RefusedError(sentenceOfChecks(failing), { code, fix: adviseOn(module, failing) ?? '' });
 }
 
-/** Some installations have a known defect that only `deploy` repairs. No node of them may stop before that repair. */
+/** Refuses to stop a node while the installation has a known defect that only `deploy` repairs. */
 async function requireRepaired(
   module: Module,
   host: string,
   { results }: CheckReport,
   inspector: Inspector,
 ): Promise<void> {
-  // The defect is also there before the module is adopted.
+  // The module is treated as adopted, because the installation has the defect before its adoption, too.
   const must = requireRepair({ ...module, isAdopted: true }).flatMap((step) => step.must);
   const failing = notPassing(results, must);
   if (failing.length === 0 || areCausedBy(failing, host)) return;
@@ -94,14 +95,14 @@ export async function guardStop(
   }
   requirePeers(module, host, peers, report);
   requireWorkingPeer(module, host, peers, report);
-  // Proxies and workers hold no data and have no vote.
+  // The remaining rules only apply to the role `servers`. Proxies and worker nodes hold no data, and have no vote in a quorum.
   if (role !== module.roles?.servers) return;
   requireWritablePeers(module, host, peers, report);
   await requireRepaired(module, host, report, inspector);
   requireRedundancy(module, host, report);
 }
 
-/** Throws RefusedError if the module's primary must not move away from the host, because a failover would be refused. */
+/** Throws RefusedError if the module's primary must stay on the host, because the checks that a failover needs don't pass. */
 export async function guardHandover(deployed: Module, host: string, inspector: Inspector): Promise<void> {
   const isAdopted = (await inspector.readManagement(deployed.name)) === 'adopted';
   const [module = deployed] = isAdopted ? withAdopted([deployed], [deployed.name]) : [];
