@@ -59,6 +59,16 @@ describe('feed', () => {
     expect((await time.alerts.alert('example-1')).checks.event?.text).toBe('event failed, as Olga has confirmed');
   });
 
+  it.each([
+    [['event'], 'event failed, as Olga has confirmed'],
+    [[], 'event failed'],
+  ])('only says that a person has confirmed a failure if it is still among %j', async (failing, text) => {
+    await reportFailures(['event'], 'all');
+    await acknowledge('example');
+    expect(await reportFailures(failing, 'all')).toEqual([]);
+    expect((await time.alerts.alert('example-1')).checks.event?.text).toBe(text);
+  });
+
   it('opens a new test alert when the previous one was acknowledged a moment ago', async () => {
     await feed(time.alerts, testSource, 'Olga');
     await acknowledge('test');

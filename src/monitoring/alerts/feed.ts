@@ -2,8 +2,9 @@ import { repeat } from '../../core/repeat.ts';
 import { withoutFullStop } from '../../core/text.ts';
 import { isRedisFailure } from '../../jobs/store/redis.ts';
 import type { Closer } from '../../jobs/store/types.ts';
+import { isPassing } from '../../modules/contract/checks.ts';
 import { isFailing } from './alarm-rules.ts';
-import type { AlertSource } from './source.ts';
+import type { AlertSource, Report } from './source.ts';
 import { isFromAlertmanager, type SubjectState } from './state.ts';
 import type { AlertStore } from './store.ts';
 
@@ -35,21 +36,18 @@ export async function endChecks(
   return (await store.apply(state.subject, { type: 'forget', at: await store.now(), keys, why })).state;
 }
 
-/**
- * Ends the failures that only an acknowledgement can end (`endsOnAck`). The person has seen all of these failures, because a new
- * failure voids the acknowledgement.
- */
-async function endAcknowledged(store: Store, { subject, endsOnAck }: AlertSource<never>) {
-  let state = await store.subject(subject);
-  const confirmed: string[] = [];
-  for (const [key, check] of Object.entries(state.watches)) {
-    const person = state.alert?.acknowledged?.person;
-    if (person === undefined || !check.isAlarming || !isFailing(check) || endsOnAck?.(key) !== true) continue;
-    const why = `${withoutFullStop(check.text)}, as ${person.name} has confirmed`;
-    state = await endChecks(store, state, (other) => other === key, why);
-    confirmed.push(key);
-  }
-  return { state, confirmed };
+/** Returns the keys of the failures that a person has confirmed. A new failure voids an acknowledgement, so they have seen each one. */
+function listConfirmed({ watches, alert }: SubjectState, { endsOnAck }: AlertSource<never>): string[] {
+  if (alert?.acknowledged === undefined) return [];
+  return Object.entries(watches).flatMap(([key, check]) =>
+    check.isAlarming && isFailing(check) && endsOnAck?.(key) ? key : [],
+  );
+}
+
+/** True if the report shows that a check has recovered, or no longer exists. */
+function showsRecovery({ covers, observations }: Report, key: string): boolean {
+  const isCovered = typeof covers === 'function' ? covers(key) : covers === 'all';
+  return isCovered && observations.every((one) => one.key !== key || isPassing(one.answer));
 }
 
 /** Lets a source observe once, and stores its reports. Returns the new state of the source's subject. */
@@ -60,10 +58,25 @@ export async function feed<Input>(
   uninterruptedMs = 0,
 ): Promise<SubjectState> {
   const at = await store.now();
-  const before = await endAcknowledged(store, source);
-  let { state } = before;
-  for await (const report of source.observe(input, { ...before, at, uninterruptedMs })) {
-    const { observations, rule, covers, excuses } = report;
+  let state = await store.subject(source.subject);
+  const confirmed = listConfirmed(state, source);
+  const name = state.alert?.acknowledged?.person.name;
+  async function confirm(keys: readonly string[]): Promise<void> {
+    for (const key of keys) {
+      const why = `${withoutFullStop(state.watches[key]?.text ?? '')}, as ${name} has confirmed`;
+      state = await endChecks(store, state, (other) => other === key, why);
+    }
+  }
+
+  let unsettled = confirmed;
+  for await (const report of source.observe(input, { state, confirmed, at, uninterruptedMs })) {
+    const { rule, covers, excuses } = report;
+    // A failure that has recovered since the acknowledgement must end as recovered, and not as confirmed.
+    const ended = unsettled.filter((key) => !showsRecovery(report, key));
+    unsettled = [];
+    await confirm(ended);
+    // In a report that only lists events, the same failure is a new event.
+    const observations = report.observations.filter(({ key }) => covers === 'listed' || !ended.includes(key));
     // Most polls find nothing, and each write to Redis is synced to its disk.
     if (observations.length === 0 && Object.keys(state.watches).length === 0 && excuses === undefined) continue;
     const observed = { at, observations, rule, isWhole: covers === 'all', ...(excuses ?? NO_EXCUSES) };
@@ -71,6 +84,7 @@ export async function feed<Input>(
     if (typeof covers !== 'function') continue;
     state = await endChecks(store, state, (key) => covers(key) && !observations.some((one) => one.key === key));
   }
+  await confirm(unsettled);
   return state;
 }
 

@@ -31,7 +31,7 @@ export interface Poll {
   state: SubjectState;
   /** The current time by the clock that all processes share, ISO 8601, UTC. */
   at: string;
-  /** The keys of the checks that an acknowledgement has just ended. */
+  /** The keys of the failures that an acknowledgement ends in this poll. The source reports each of them a last time if it still fails. */
   confirmed: readonly string[];
   /**
    * How long this process has polled the source without a pause, a jump of the clock or an outage of Redis, ms. It is 0

@@ -108,6 +108,12 @@ export const testSource: AlertSource<string | undefined> = {
   title: 'Test alert',
   pages: 'at-once',
   endsOnAck: () => true,
-  observe: (name) =>
-    name === undefined ? [] : [reportProblem('test', `${name} is testing paging. Acknowledge this alert to end it.`)],
+  *observe(name) {
+    if (name === undefined) return;
+    // Each test is a new event, even if the previous test was acknowledged a moment ago.
+    yield {
+      ...reportProblem('test', `${name} is testing paging. Acknowledge this alert to end it.`),
+      covers: 'listed',
+    };
+  },
 };

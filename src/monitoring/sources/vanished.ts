@@ -61,11 +61,10 @@ async function track(round: Round, { state, confirmed }: Poll, update: (before: 
   const all = update(z.array(Seen).safeParse(parseJson(stored ?? '[]')).data ?? []);
   const missed: Seen[] = [];
   for (const one of all.filter(({ isGone }) => isGone).slice(0, GONE_MAX)) {
-    const key = formatKey(one);
-    if (confirmed.includes(key)) continue;
-    if (state.watches[key]?.isAlarming === true || !(await wasRemoved(round, one))) missed.push(one);
+    if (state.watches[formatKey(one)]?.isAlarming === true || !(await wasRemoved(round, one))) missed.push(one);
   }
-  await redis.hset(seen, state.subject, JSON.stringify([...all.filter(({ isGone }) => !isGone), ...missed]));
+  const unconfirmed = missed.filter((one) => !confirmed.includes(formatKey(one)));
+  await redis.hset(seen, state.subject, JSON.stringify([...all.filter(({ isGone }) => !isGone), ...unconfirmed]));
   return missed;
 }
 
