@@ -32,8 +32,10 @@ const QUIET_MS = 2000;
  * Lists where a run can be reported, best first: its own channel, the ops channel, and a direct message to the
  * requester. A break-glass run starts in the ops channel and outside of any thread, so that everybody sees it.
  */
-function listPlaces({ breakGlass, origin, person }: RunState, opsChannel = ''): SharedPlace[] {
-  const channels = breakGlass === undefined ? [origin.channel, opsChannel] : [opsChannel, origin.channel];
+function listPlaces({ breakGlass, origin, person, plan }: RunState, opsChannel = ''): SharedPlace[] {
+  // The answer to a read may have been meant for a private channel, so it never moves to the ops channel.
+  const fallback = origin.via === 'slack' && !plan.steps.some(isChange) ? '' : opsChannel;
+  const channels = breakGlass === undefined ? [origin.channel, fallback] : [opsChannel, origin.channel];
   if (!channels.some(Boolean)) return [];
   return [...new Set([...channels, person.slack ?? ''])].filter(Boolean).map((channel) => ({
     kind: 'shared',

@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { RunEvent } from '../../../src/jobs/index.ts';
 import { findRootMessages } from '../../helpers/slack/messages.ts';
 import { openBot } from '../bench.ts';
+import { openBench } from '../report-bench.ts';
 import * as runs from '../runs.ts';
 
 const { RUN } = runs;
@@ -43,5 +44,17 @@ describe('a run requested in a thread', () => {
     engine.append(RUN, ...requestedIn(talk.ts, runs.SUCCEEDED));
     const root = await slack.waitFor(() => slack.messages('#ops-alerts')[0]);
     await slack.waitFor(() => slack.thread('#ops-alerts', root.ts).length === MESSAGES);
+  });
+});
+
+describe('a read that is answered in a thread', () => {
+  it.each(['thread_not_found', 'not_in_channel'])('never moves to the ops channel after %s', async (error) => {
+    const { slack, engine, report } = await openBench();
+    const origin = { via: 'slack', channel: 'C0OPS', thread: '1.000001' } as const;
+    engine.append(RUN, ...runs.STATUS.map((body) => (body.type === 'run.requested' ? { ...body, origin } : body)));
+    slack.fault({ method: 'chat.postMessage', kind: 'error', times: Infinity, channel: 'C0OPS', error });
+    // The requester of this run has no direct message, which would be the next place.
+    await expect(report(RUN)).rejects.toThrow('Slack refuses to post in C0OPS, UOPERATOR');
+    expect(slack.messages('#ops-alerts')).toEqual([]);
   });
 });
