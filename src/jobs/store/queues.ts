@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Queue, WorkerOptions } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { sha256 } from '../../core/hash.ts';
-import { withRedisErrors, openBlockingRedis, requireReplicas, openPlainRedis } from './redis.ts';
+import { withRedisErrors, openBlockingRedis, requireReplicas, openPlainRedis, explainingErrors } from './redis.ts';
 import type { Closer, Interaction } from './types.ts';
 
 /**
@@ -106,7 +106,7 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
           removeOnFail: { age: INTERACTION_MEMORY_SECONDS },
         }),
       );
-      if (endpoint.kind === 'sentinel') await requireReplicas(connection);
+      if (endpoint.kind === 'sentinel') await requireReplicas(explainingErrors(connection));
     },
     async close() {
       await Promise.all([...opened.values()].map(async (queue) => (await queue).close()));

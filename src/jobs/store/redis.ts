@@ -60,12 +60,17 @@ export function openPlainRedis(endpoint: RedisEndpoint, name?: string): Redis {
   return connect(endpoint, { maxRetriesPerRequest: 3, commandTimeout: COMMAND_TIMEOUT_MS }, name);
 }
 
-/**
- * Opens a connection for our own commands. Each command goes through `withRedisErrors`, so no caller can mistake a failure of
- * Redis for a failure of a host. Transactions and duplicates of the connection don't go through it.
- */
+/** Opens a connection for our own commands, on which every failure is explained. */
 export function openRedis(endpoint: RedisEndpoint, name?: string): Redis {
-  return new Proxy(openPlainRedis(endpoint, name), {
+  return explainingErrors(openPlainRedis(endpoint, name));
+}
+
+/**
+ * Returns the connection with each command going through `withRedisErrors`, so that no caller can mistake a failure of Redis for
+ * a failure of a host. Transactions and duplicates of the connection don't go through it.
+ */
+export function explainingErrors(connection: Redis): Redis {
+  return new Proxy(connection, {
     get(redis, key) {
       const member: unknown = Reflect.get(redis, key);
       if (typeof member !== 'function') return member;
