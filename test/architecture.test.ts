@@ -5,8 +5,9 @@ import { describe, expect, it } from '@jest/globals';
 import { MODULES } from '../src/modules/index.ts';
 import { STEP_KINDS } from '../src/modules/step-kinds.ts';
 import { findViolations, faultsOfSize, listImports, type SourceFile } from './helpers/architecture.ts';
+import { Origins } from './modules/evaluation/origins.ts';
 import { unprovenIn } from './modules/evaluation/rules.ts';
-import { allScripts } from './modules/evaluation/scripts.ts';
+import { allScripts, type Script } from './modules/evaluation/scripts.ts';
 
 const ROOT = normalize(join(import.meta.dirname, '..'));
 
@@ -48,6 +49,15 @@ describe('the architecture', () => {
 
   it('has no script that could evaluate a reply or an argument', () => {
     expect([...new Set(allScripts().flatMap(unprovenIn))]).toEqual([]);
+  });
+
+  it('has no script that announces a change without asking whether it may make it', () => {
+    const reaches = (script: Script, name: string) =>
+      new Origins(script).places.some(({ node }) => node.type === 'Command' && node.name?.value === name);
+    const careless = allScripts().filter((script) => reaches(script, 'change') && !reaches(script, 'applying'));
+    expect(careless.map(({ path }) => `${path} would make its change in the preview: test \`applying\` first`)).toEqual(
+      [],
+    );
   });
 
   it('lets the sandbox import nothing from the tests', () => {
@@ -99,6 +109,7 @@ describe('the architecture', () => {
       /\b(?:id|step)(?: [!=]==|:) '[\w-]+'/,
       /\bfind(?:Step|HostState)\([\w.]+, '/,
       /\bplan\.verb [!=]== '|\.includes\((?:\w+\.)?plan\.verb\)/,
+      /'\]\.includes\((?:\w+\.)*(?:id|step|kind|verb)\)/,
       /contract\/(?:apps|backups)\.ts/,
     ];
     expect(listMatching(sourceFiles('src/jobs'), naming)).toEqual([]);
@@ -195,6 +206,7 @@ describe('the rules themselves', () => {
       'const show = ({ plan: { verb } }: RunState) => 1;',
     ],
     ["a bot that tests a plan's title", 'src/bot/app.ts', "const isBackup = plan.title.startsWith('backup');"],
+    ['an engine that tests a verb', 'src/jobs/worker/advance.ts', 'const { verb } = plan;'],
     ['a private word', 'src/jobs/engine.ts', 'export interface DeployMaterial {}'],
   ])('see %s', (_what, path, text) => {
     expect(findViolations([{ path, text }])).toHaveLength(1);

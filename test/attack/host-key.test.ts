@@ -20,6 +20,7 @@ const step: EnrollStep = {
   risk: 'disruptive',
   places: ['test-01'],
   targets: ['test-01'],
+  onlyChanged: true,
   onlyNew: false,
 };
 

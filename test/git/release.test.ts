@@ -37,6 +37,7 @@ const COMMIT: GitStep = {
   risk: 'disruptive',
   places: ['git'],
   targets: [],
+  onlyChanged: false,
 };
 const REVERT: GitStep = { ...COMMIT, id: 'revert', undoes: 'commit' };
 

@@ -102,6 +102,9 @@ const PRIVATE_WORDS =
 /** The folders that show runs. They get what is special about a command from its presenter. */
 const SHOWING_RUNS = /^src\/(presenters|terminal|mcp|bot)\//;
 
+/** The folders that carry runs out. The store and the audit log are not among them, because they list runs by command. */
+const ENGINE = /^src\/jobs\/(run|worker|steps|kinds)\//;
+
 /** Ways to read a plan's command: its `verb`, or the text of its `title` or `command`. */
 const READS_VERB = [
   /\bplan\??\.verb\b/,
@@ -183,6 +186,9 @@ export function findViolations(files: readonly SourceFile[]): string[] {
     }
     if (SHOWING_RUNS.test(path) && READS_VERB.some((pattern) => pattern.test(text))) {
       faults.push(`${path} tells runs apart by their command: let the command's presenter provide what differs`);
+    }
+    if (ENGINE.test(path) && READS_VERB.some((pattern) => pattern.test(text))) {
+      faults.push(`${path} tells runs apart by their command: let a field of the plan or step say what differs`);
     }
     if (path.startsWith('src/bot/') && path !== SLACK_CALLS && POSTS_IN_SLACK.test(text)) {
       faults.push(`${path} posts in Slack: build a Thread and pass it to deliver`);

@@ -159,6 +159,7 @@ describe('runTerminal', () => {
           lock: '',
           places: [],
           targets: [],
+          onlyChanged: false,
         } satisfies Step,
       ],
     };

@@ -1,4 +1,4 @@
-import { select } from '../../inventory/index.ts';
+import { DefectError } from '../../core/errors.ts';
 import type { Risk, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
 import { expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
@@ -14,8 +14,15 @@ type HostTask = Omit<ScriptTask, 'on' | 'mode' | 'risk'>;
 
 const module = hostServices.name;
 
+/** Throws DefectError unless the inventory has the host, because a step without a host would succeed without doing anything. */
 function hostStep(host: string, { inventory }: PlanSources, task: Omit<ScriptTask, 'on'>): Step {
-  return expandTask({ ...task, on: select(inventory, { name: host }) }, { name: module, inputs: {} });
+  const on = inventory.hosts.filter(({ name }) => name === host);
+  if (on.length === 0) {
+    const fix = "Make the command's parameter a required host.";
+    throw new DefectError(`The step \`${task.id}\` has no host.`, { code: 'KEYBUZZ_STEP_WITHOUT_HOST', fix });
+  }
+  // The script may come across the password of any module on the host.
+  return expandTask({ redactsAll: true, ...task, on }, { name: module, inputs: {} });
 }
 
 /** Plans one script that only reads on a host. */

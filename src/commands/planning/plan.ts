@@ -178,6 +178,7 @@ export function planForceUnlock(verb: string, lock: string, sources: PlanSources
       risk,
       places: [BOT_ITSELF],
       targets: [],
+      onlyChanged: false,
       lock,
       ...(holder && { run: holder.runId }),
     },

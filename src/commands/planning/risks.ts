@@ -18,5 +18,7 @@ export function assertRisks({ plan: { title, steps }, previewOnly }: PlannedRun,
     if (riskAtLeast(step.risk, 'disruptive') && !steps.some(isChange)) throw refuse(step, `is a ${step.risk} read`);
     // The resolver runs a command without risk on a guess, and assistants may use such a command freely.
     if (hasEffect(step) && commandRisk === 'none' && !previewOnly) throw refuse(step, 'does more than read');
+    // The help promises that a safe command interrupts nothing.
+    if (commandRisk === 'safe' && riskAtLeast(step.risk, 'disruptive')) throw refuse(step, 'is not safe');
   }
 }

@@ -35,7 +35,6 @@ export function planLogs(target: Target, sources: PlanSources): PlannedRun {
     script: 'status-log.sh',
     inputs: { SERVICE_NAME: target.service, LOG_LINES: String(LOG_LINES) },
     timeoutSeconds: 30,
-    redactsAll: true,
   });
 }
 
@@ -44,6 +43,8 @@ export function planRestart(target: Target, sources: PlanSources): PlannedRun {
   const task = {
     id: 'restart',
     title: 'Restart the service',
+    // Its output is kept with the run, instead of for a day.
+    redactsAll: false,
     risk: 'disruptive',
     effect: 'Its clients lose their connections',
     script: 'restart-service.sh',

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { sha256 } from '../../core/hash.ts';
 import { isExcerpt, PreviewFacts } from '../../modules/contract/facts.ts';
-import { moduleOfStep, ScriptStep } from '../../modules/contract/plan.ts';
+import { moduleOfStep, ScriptStep, isAlways } from '../../modules/contract/plan.ts';
 import { followDetached, inspectDetached, runRead, type ScriptResult, type WorkState } from '../../ssh/index.ts';
 import { isConclusive } from '../run/choose-hosts.ts';
 import type { EventBody } from '../run/events.ts';
@@ -96,7 +96,7 @@ async function runChange(
 ): Promise<ScriptResult> {
   const target = getSshTarget(context, task.host);
   const { host, isOurs } = at.started;
-  if (task.step.always === true) {
+  if (isAlways(task.step)) {
     const reason = await awaitEarlierWork(context, task, at.state);
     if (reason !== undefined) return unknownResult(reason, EARLIER_WORK_FIX, 'KEYBUZZ_EARLIER_WORK_UNKNOWN');
   }

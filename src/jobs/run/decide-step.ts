@@ -21,8 +21,10 @@ function isSelected(state: RunState, step: Step, { host }: HostState): boolean {
     return isShown() || stepsOfMeasurement(state, step.measures).some(({ progress }) => progress.hosts.some(hasBegun));
   }
   if (!('onlyChanged' in step && step.onlyChanged === true) || isShown()) return true;
-  // The preview can't show that a host rejoins a load balancer. The host rejoins those that an earlier step has worked on.
-  return !isScript(step) && state.steps.some(({ hosts }) => hosts.some((one) => one.host === host && hasBegun(one)));
+  if (isScript(step)) return false;
+  // The worker finishes what it has begun, and cleans up wherever it has begun any step.
+  const related = state.steps.filter(({ id }) => isAlways(step) || id === step.id);
+  return related.some(({ hosts }) => hosts.some((one) => one.host === host && hasBegun(one)));
 }
 
 /** Returns the selected hosts whose work has not begun in this attempt. */

@@ -1,15 +1,15 @@
-import { HostError } from '../../core/errors.ts';
+import { HostError, KeybuzzError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
 import { HetznerError, isLost } from '../../hetzner/index.ts';
 import type { Step } from '../../modules/contract/plan.ts';
-import { toProblem } from '../run/preview.ts';
 import { findHostState, type RunState } from '../run/state.ts';
-import { isRedisFailure } from '../store/redis.ts';
 import type { RunJob, LocalKind } from '../steps/worker-context.ts';
+import { explainFailure } from './preview-step.ts';
 
-/** True if the action that threw this error may or may not have been carried out. */
+/** True if the action may or may not have been carried out. Only an error that a kind throws on purpose proves a failure. */
 function isUnknown(error: unknown): boolean {
-  return error instanceof HostError || (error instanceof HetznerError && isLost(error));
+  if (error instanceof HetznerError) return isLost(error);
+  return error instanceof HostError || !(error instanceof KeybuzzError);
 }
 
 /**
@@ -22,7 +22,7 @@ export async function applyLocally(
   step: Step,
   host: string,
 ): Promise<void> {
-  const { log, signal } = job;
+  const { log } = job;
   const at = { step: step.id, host };
   const find = (state: RunState) => findHostState(state, step.id, host);
   const state = await log.append((now) => {
@@ -35,9 +35,7 @@ export async function applyLocally(
   const outcome = await kind.apply({ ...job, state }, step, host).then(
     (changes) => ({ outcome: 'ok' as const, changes, reason: '', fix: '' }),
     (error: unknown) => {
-      signal.throwIfAborted();
-      if (isRedisFailure(error)) throw error;
-      const { reason, fix } = toProblem(step.id, host, error);
+      const { reason, fix } = explainFailure(job, step, host, error);
       return { outcome: isUnknown(error) ? ('unknown' as const) : ('failed' as const), changes: [], reason, fix };
     },
   );

@@ -1,6 +1,7 @@
-import { DefectError } from '../../core/errors.ts';
+import { DefectError, KeybuzzError } from '../../core/errors.ts';
 import { PreviewFacts } from '../../modules/contract/facts.ts';
 import { listModules, type Step } from '../../modules/contract/plan.ts';
+import type { Problem } from '../run/events.ts';
 import { toProblem, type Preview } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
 import { createInspector } from '../steps/checks.ts';
@@ -28,6 +29,22 @@ export function getKind<M extends 'preview' | 'check'>(
   });
 }
 
+/**
+ * Turns the error of a step into a problem of its host, and logs the error if it is unexpected. Throws again if the worker must
+ * stop or Redis doesn't answer, because that says nothing about the step.
+ */
+export function explainFailure(
+  { context, signal }: Pick<ReadJob, 'context' | 'signal'>,
+  step: Step,
+  host: string,
+  error: unknown,
+): Problem {
+  signal.throwIfAborted();
+  if (isRedisFailure(error)) throw error;
+  if (!(error instanceof KeybuzzError)) context.warn(`unexpected error in step ${step.id} on ${host}`, error);
+  return toProblem(step.id, host, error);
+}
+
 /** Returns what the worker needs to preview or check something for a run. Throws ExternalError if Redis doesn't answer. */
 export async function openReadJob(context: WorkerContext, state: RunState, signal: AbortSignal): Promise<ReadJob> {
   const adopted = state.plan.isInstallation === true ? await readAdopted(context.store) : undefined;
@@ -46,11 +63,10 @@ export async function previewStep(
   method: 'preview' | 'previewLeftOver' = 'preview',
 ): Promise<Preview> {
   const kind = getKind(job.context, step, 'preview');
-  const found = await kind[method]?.(job, step, host).catch((error: unknown): Found => {
-    job.signal.throwIfAborted();
-    if (isRedisFailure(error)) throw error;
-    return { problems: [toProblem(step.id, host, error)], isConclusive: false };
-  });
+  const found = await kind[method]?.(job, step, host).catch((error: unknown): Found => ({
+    problems: [explainFailure(job, step, host, error)],
+    isConclusive: false,
+  }));
   const { rank, ...facts } = PreviewFacts.parse(found?.facts ?? {});
   // The rank only counts for a step with `onlyChanged`. Any other step runs on all of its hosts, so its preview must show them
   // all.

@@ -60,7 +60,6 @@ export function releaseSteps(inventory: Inventory, app: AppTarget, request: Rele
     title: 'Roll back after a failure',
     script: 'recover-app.sh',
     inputs: { RELEASE: 'null', IS_REVERTED: 'no' },
-    always: true,
     undoes: rollout.id,
     timeoutSeconds: ROLLOUT_SECONDS,
   });
@@ -71,7 +70,7 @@ export function releaseSteps(inventory: Inventory, app: AppTarget, request: Rele
       { ...recover, kind },
     ];
   }
-  const inGit = { kind: 'git' as const, risk: 'disruptive' as const, places: [GIT], targets: [] };
+  const inGit = { kind: 'git' as const, risk: 'disruptive' as const, places: [GIT], targets: [], onlyChanged: false };
   return [
     { ...inGit, id: 'commit', title: 'Commit the new image' },
     { ...rollout, kind },
@@ -80,7 +79,6 @@ export function releaseSteps(inventory: Inventory, app: AppTarget, request: Rele
       ...inGit,
       id: 'revert',
       title: 'Revert the commit after a failure',
-      always: true,
       undoes: 'commit',
       mayFail: true,
     },

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { LeftOutModule, Membership } from './coverage.ts';
-import { addPlaces } from './steps-of-1.0.ts';
+import { upgradeStep } from './steps-of-1.0.ts';
 
 /** What a step may break, from nothing to data. The order matters: see `riskAtLeast`. */
 export const RISKS = ['none', 'safe', 'disruptive', 'destructive'] as const;
@@ -38,7 +38,7 @@ const WorkBase = StepBase.extend({
    * run releases its locks. It must be harmless when there is nothing to clean up.
    */
   always: z.boolean().optional(),
-  /** Makes a clean-up step the rollback of the step with this ID. A rollback only runs if the run has missed its goal. */
+  /** Makes the step the rollback of the step with this ID. A rollback is a clean-up step that only runs if the run misses its goal. */
   undoes: z.string().optional(),
   /** If the step fails, the run reports the failure and goes on. */
   mayFail: z.boolean().optional(),
@@ -55,6 +55,8 @@ export const LocalStepBase = WorkBase.extend({
   places: z.array(z.string()),
   /** The places for which a person needs permission in policy.yaml. */
   targets: z.array(z.string()),
+  /** Set it to false only if the step must also run where its preview shows no change, for example to wait for something. */
+  onlyChanged: z.boolean(),
 });
 
 /** A script on some hosts. A `change` runs detached on the host and survives the worker. A `read` runs on an SSH channel. */
@@ -148,9 +150,9 @@ export type Step = StepsByKind[keyof StepsByKind];
 /** Any other kind of step. The worker checks the step against the schema of its kind before it does anything with it. */
 const OtherStep = StepBase.extend({ kind: z.string().regex(/^(?!script$|checks$)/) })
   .loose()
-  .transform((step) => addPlaces(step) as Step);
+  .transform((step) => step as Step);
 
-const StoredStep = z.union([ScriptStep, ChecksStep, OtherStep]);
+const StoredStep = z.preprocess(upgradeStep, z.union([ScriptStep, ChecksStep, OtherStep]));
 
 /** Says when a host has its turn in a rolling plan. jobs/run/rolling.ts schedules the turns. */
 const Turn = z.object({
@@ -284,7 +286,7 @@ export function stepsOfStage(plan: Plan, stage: Stage): Step[] {
 
 /** True for clean-up steps, which run even after a failure or a cancel. */
 export function isAlways(step: Step | undefined): boolean {
-  return step !== undefined && 'always' in step && step.always === true;
+  return isRollback(step) || (step !== undefined && 'always' in step && step.always === true);
 }
 
 /** True for a step that runs a script on hosts, also if its kind adds something to the kind `script`. */

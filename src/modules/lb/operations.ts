@@ -76,5 +76,5 @@ export function lifeCycleSteps(how: 'leave' | 'rejoin', inventory: Inventory, { 
     how === 'leave'
       ? { title: 'Leave the load balancer', timeoutSeconds: NO_PROGRESS_SECONDS }
       : { title: 'Rejoin the load balancer', timeoutSeconds: HEALTHY_SECONDS, always: true };
-  return [hetznerStep({ id: `${how}-lb`, risk: 'disruptive', work, onlyChanged: true, ...details })];
+  return [hetznerStep({ id: `${how}-lb`, risk: 'disruptive', work, ...details })];
 }

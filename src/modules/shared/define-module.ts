@@ -75,7 +75,7 @@ function adoptionSteps(module: Module, ports: Adoption['ports'], isUndo: boolean
       { name, inputs: { ACTION: isUndo ? 'undo' : 'adopt' } },
     );
     const services = portsByHost.size === 0 ? [] : [onHosts];
-    const where = { places: [BOT_ITSELF], targets: [] };
+    const where = { places: [BOT_ITSELF], targets: [], onlyChanged: false };
     const record = { kind: 'adopt' as const, id: 'adopt', risk: 'disruptive' as const, ...where, module: name, isUndo };
     if (isUndo) {
       const effect = 'No service changes now, but deploy can change them later';

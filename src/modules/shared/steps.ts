@@ -1,6 +1,6 @@
 import type { Host } from '../../inventory/index.ts';
 import type { HetznerStep } from '../../jobs/kinds/hetzner.ts';
-import { placeWork } from '../contract/cloud.ts';
+import { placeWork, isLifeCycle } from '../contract/cloud.ts';
 import type { ChecksStep, Inputs, ScriptStep, Step } from '../contract/plan.ts';
 
 /** Reports a host's boot, to whatever reboots it or powers it off. */
@@ -79,8 +79,9 @@ export function checksStep(id: string, title: string, must: readonly string[], d
 }
 
 /** Returns a step that works through Hetzner's API. Its places follow from its work. */
-export function hetznerStep(step: Omit<HetznerStep, 'kind' | 'places' | 'targets'>): HetznerStep {
-  return { kind: 'hetzner', ...step, ...placeWork(step.work) };
+export function hetznerStep(step: Omit<HetznerStep, 'kind' | 'places' | 'targets' | 'onlyChanged'>): HetznerStep {
+  // Work without a change may still have to wait, for example until a server that is turned off has closed its ports.
+  return { kind: 'hetzner', onlyChanged: step.work.some(isLifeCycle), ...step, ...placeWork(step.work) };
 }
 
 /** Turns off the host of a lost primary. It is done once these ports are closed. The planner adds what else the host is part of. */

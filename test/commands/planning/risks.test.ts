@@ -54,6 +54,7 @@ describe('a command with a wrong risk', () => {
     ['a read with a change', read('change', 'safe'), 'does more than read'],
     ['a read with a test write', read('read', 'safe'), 'does more than read'],
     ['a change in a command without risk', change('none', 'change', 'disruptive'), 'does more than read'],
+    ['a destructive step in a safe command', change('safe', 'change', 'destructive'), 'is not safe'],
     ['a change without risk', change('disruptive', 'change', 'none'), 'is a change without a risk'],
     ['a disruptive step without a change', change('disruptive', 'read', 'disruptive'), 'is a disruptive read'],
   ])('starts no run: %s', async (_, command, fault) => {
@@ -61,7 +62,7 @@ describe('a command with a wrong risk', () => {
   });
 
   it('needs the approvals of its step if the step is riskier than the command', async () => {
-    expect((await prepare(change('safe', 'change', 'destructive'))).needs?.approvals).toBe(1);
+    expect((await prepare(change('disruptive', 'change', 'destructive'))).needs?.approvals).toBe(1);
   });
 });
 

@@ -22,6 +22,7 @@ const STEP: ForceUnlockStep = {
   risk: 'disruptive',
   places: [BOT_ITSELF],
   targets: [],
+  onlyChanged: false,
   lock: 'redis',
 };
 const unlock = (context: WorkerContext, state: RunState) => applyOne(forceUnlock, { context, state }, STEP, BOT_ITSELF);

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import type { Step } from '../../../src/modules/contract/plan.ts';
 import { CHANGE, RunSimulator } from '../../helpers/run-simulator.ts';
 import { changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
@@ -105,5 +106,35 @@ describe('a plan with clean-up steps', () => {
     run.settle();
     expect(run.state.ending?.ending).toBe('cancelled');
     expect(run.state.steps[1]?.hosts.every((host) => host.attempt === 0)).toBe(true);
+  });
+});
+
+describe('a step that the worker applies only where its preview shows a change', () => {
+  /** Returns the next action once `first` has worked on redis-01, where the preview shows no change of `second`. */
+  function decideSecond(fields: { always?: true }) {
+    const where = { places: HOSTS, targets: HOSTS, onlyChanged: true, onlyNew: false };
+    const first: Step = { kind: 'enroll', id: 'kill', title: 'First', risk: 'disruptive', ...where };
+    const run = killing(
+      new RunSimulator(requested(buildPlan([], { steps: [first, { ...first, id: 'second', ...fields }] }))),
+    );
+    run.finish('kill', 'redis-01', 'ok');
+    return run.settle();
+  }
+
+  it('skips a host on which only an earlier step has worked', () => {
+    expect(decideSecond({})).toEqual({ do: 'release-locks' });
+  });
+
+  it('cleans up on such a host if it is a clean-up step', () => {
+    expect(decideSecond({ always: true })).toMatchObject({ do: 'work', step: 'second', hosts: ['redis-01'] });
+  });
+});
+
+describe('a rollback step', () => {
+  it('does not run after the step that it undoes has succeeded', () => {
+    const steps = [changeStep('kill', HOSTS, { onlyChanged: true }), changeStep('undo', HOSTS, { undoes: 'kill' })];
+    const run = killing(new RunSimulator(requested({ ...buildPlan(steps), steps })));
+    run.finish('kill', 'redis-01', 'ok');
+    expect(run.settle()).toEqual({ do: 'release-locks' });
   });
 });

@@ -88,6 +88,7 @@ describe('a plan with clean-up steps', () => {
       work: [],
       places: [],
       targets: [],
+      onlyChanged: false,
       timeoutSeconds: 60,
       always: true,
     };

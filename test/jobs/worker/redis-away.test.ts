@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Redis } from 'ioredis';
+import { RefusedError } from '../../../src/core/errors.ts';
 import { hetznerStep } from '../../../src/modules/shared/steps.ts';
 import { STEP_KINDS } from '../../../src/modules/step-kinds.ts';
 import { readLatestResults } from '../../../src/monitoring/alerts/latest-results.ts';
@@ -72,6 +73,25 @@ describe('a worker', () => {
     const applying = applyLocally(job, { apply: unanswered }, changeStep('servers', []), 'redis-01');
     await expect(applying).rejects.toMatchObject(SILENT);
     expect((await log.refresh()).steps[0]?.hosts[0]?.status).toBe('running');
+  });
+
+  it.each([
+    ['failed', 'it refuses on purpose', new RefusedError('No.', { code: 'KEYBUZZ_TEST', fix: '' }), 0],
+    ['unknown', 'it throws an unexpected error, and logs that', new TypeError('fetch failed'), 1],
+  ])('calls a local action %s when %s', async (status, _when, error, warnings) => {
+    const run = deploy();
+    run.advanceToWork();
+    const log = openLog(await written(run), RUN);
+    await log.refresh();
+    const warned: unknown[] = [];
+    const context = stub<WorkerContext>({ warn: (_, cause) => void warned.push(cause) });
+    await applyLocally(
+      { context, log, signal },
+      { apply: () => Promise.reject(error) },
+      changeStep('servers', []),
+      'redis-01',
+    );
+    expect([(await log.refresh()).steps[0]?.hosts[0]?.status, warned.length]).toEqual([status, warnings]);
   });
 
   it('reports no problem at Hetzner in a preview when Redis does not answer', async () => {

@@ -1,5 +1,5 @@
 import { changeVerb, wordsFor } from '../../../../src/commands/define/run-verbs.ts';
-import { HOST } from '../../../../src/commands/grammar/parameters.ts';
+import { HOST, BREAK_GLASS_FLAGS } from '../../../../src/commands/grammar/parameters.ts';
 import { planHostChange } from '../../../../src/commands/planning/one-host.ts';
 
 export const vacuum = changeVerb({
@@ -8,6 +8,7 @@ export const vacuum = changeVerb({
   summary: "Delete a host's old journal files",
   risk: 'disruptive',
   parameters: { host: HOST },
+  flags: BREAK_GLASS_FLAGS,
   examples: ['vacuum redis-01'],
   plan: ({ host }, sources, command) =>
     planHostChange({ ...command, host }, sources, {
