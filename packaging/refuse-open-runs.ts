@@ -6,8 +6,7 @@ import { readSettings, SETTINGS_DIRECTORY } from '../src/config/installation.ts'
 import { SharedVariables } from '../src/config/variables.ts';
 import { DefectError, explainError } from '../src/core/errors.ts';
 import type { RunState } from '../src/jobs/run/state.ts';
-import { createKeys } from '../src/jobs/store/keys.ts';
-import { openSharedClock } from '../src/jobs/store/redis-clock.ts';
+import { openQuietStore } from '../src/jobs/store/append.ts';
 import { openRedis } from '../src/jobs/store/redis.ts';
 import { openLog, type LogStore } from '../src/jobs/store/run-log.ts';
 import { escapeLines } from '../src/terminal/text.ts';
@@ -42,8 +41,8 @@ async function describeOpenRuns(): Promise<string[]> {
   );
   const redis = openRedis(endpoint);
   try {
-    const store = { redis, prefix, replicated: false, clock: openSharedClock(redis), appended: () => undefined };
-    const runIds = await redis.zrange(createKeys(prefix).open, 0, '-1');
+    const store = openQuietStore(redis, prefix);
+    const runIds = await redis.zrange(store.keys.open, 0, '-1');
     return await Promise.all(runIds.map((runId) => describeRun(store, runId)));
   } finally {
     redis.disconnect();

@@ -1,5 +1,6 @@
 import { Redis } from 'ioredis';
 import { loadInventory } from '../../src/inventory/index.ts';
+import { openQuietStore } from '../../src/jobs/store/append.ts';
 import { markDeployed } from '../../src/jobs/store/managed-modules.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../hetzner/index.ts';
@@ -61,7 +62,7 @@ const PREFIX = 'demo';
 async function markPreinstalled({ url }: PrivateRedis): Promise<void> {
   const redis = new Redis(url);
   try {
-    await markDeployed({ redis, prefix: PREFIX }, 'base', ...PREINSTALLED);
+    await markDeployed(openQuietStore(redis, PREFIX), 'base', ...PREINSTALLED);
     await redis.sadd(createKeys(PREFIX).adopted, 'apps');
   } finally {
     redis.disconnect();

@@ -138,6 +138,7 @@ export function openBase({ endpoint, prefix, warn }: EngineOptions): Base {
   const store: LogStore = {
     redis,
     prefix,
+    keys: createKeys(prefix),
     replicated: endpoint.kind === 'sentinel',
     clock,
     appended(runId) {
@@ -190,7 +191,7 @@ function platformMethods(store: LogStore): Pick<Engine, 'adopted' | 'management'
 export function openEngine(options: EngineOptions, base = openBase(options)): Engine {
   const { endpoint, prefix, sweepMs, warn } = options;
   const { store, queues } = base;
-  const keys = createKeys(prefix);
+  const { keys } = store;
   const reporting = { endpoint, store, sweepMs, warn };
   const logs = cacheLogs(store);
 

@@ -5,7 +5,6 @@ import { writeAtomically } from '../core/files.ts';
 import { ConfigError, isMissing } from '../core/errors.ts';
 import { openFreeze } from './approvals/change-freeze.ts';
 import { KEYBUZZ } from './audit/audit-log.ts';
-import { createKeys } from './store/keys.ts';
 import type { LogStore } from './store/run-log.ts';
 
 interface InstallationParts {
@@ -32,10 +31,10 @@ async function writeId(file: string, id: string): Promise<void> {
 }
 
 /** A new worker takes the ID of the others. Redis gets it before the file, so a crash in between looks like no loss. */
-async function loadId({ store: { redis, prefix }, file, warn }: InstallationParts): Promise<string> {
+async function loadId({ store: { redis, keys }, file, warn }: InstallationParts): Promise<string> {
   const saved = file === undefined ? undefined : await readId(file);
   if (saved !== undefined) return saved;
-  const { installationIds } = createKeys(prefix);
+  const { installationIds } = keys;
   const id = (await redis.srandmember(installationIds)) ?? randomUUID();
   await redis.sadd(installationIds, id);
   // A full disk must not keep the worker from reporting it.
@@ -49,7 +48,7 @@ async function loadId({ store: { redis, prefix }, file, warn }: InstallationPart
  */
 export async function checkInstallation(parts: InstallationParts): Promise<() => Promise<void>> {
   const { store } = parts;
-  const { installationIds, dataLoss } = createKeys(store.prefix);
+  const { installationIds, dataLoss } = store.keys;
   const id = await loadId(parts);
 
   async function check(): Promise<void> {

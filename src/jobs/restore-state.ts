@@ -5,8 +5,7 @@ import { DefectError, RefusedError } from '../core/errors.ts';
 import { openFreeze } from './approvals/change-freeze.ts';
 import { inBatches } from './audit/verify.ts';
 import { openLocks } from './locks/locks.ts';
-import { createKeys } from './store/keys.ts';
-import { openSharedClock } from './store/redis-clock.ts';
+import { openQuietStore } from './store/append.ts';
 import { checkDurability, openRedis, withRedisErrors } from './store/redis.ts';
 import { openLog, type LogStore } from './store/run-log.ts';
 
@@ -23,7 +22,7 @@ const REASON = 'KeyBuzz was restored from a backup';
 async function abandonOpenRuns(store: LogStore): Promise<string[]> {
   const { redis, prefix } = store;
   const locks = openLocks(redis, prefix);
-  const runIds = await redis.zrange(createKeys(prefix).open, 0, '-1');
+  const runIds = await redis.zrange(store.keys.open, 0, '-1');
   const fix = 'Type `status` to see whether it is still needed.';
   for (const runId of runIds) {
     try {
@@ -83,7 +82,7 @@ export async function restoreState({ socket, database, prefix }: StateCopy, targ
   const source = { kind: 'socket', path: socket, db: database, username: undefined, password: undefined } as const;
   const [copy, redis] = [openRedis(source), openRedis(target)];
   try {
-    const store = { redis: copy, prefix, replicated: false, clock: openSharedClock(copy), appended: () => undefined };
+    const store = openQuietStore(copy, prefix);
     await openFreeze(store).freeze({ id: 'login:root', name: 'root' }, REASON, randomUUID());
     const abandoned = await abandonOpenRuns(store);
     await copyKeys(copy, redis, prefix);

@@ -3,7 +3,6 @@ import { repeat } from '../core/repeat.ts';
 import type { EngineOptions } from '../jobs/engine.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { readProofs } from '../jobs/audit/failover-history.ts';
-import { createKeys } from '../jobs/store/keys.ts';
 import { openMessageRefs } from '../jobs/outbox/message-refs.ts';
 import { consume } from '../jobs/store/queues.ts';
 import type { LogStore } from '../jobs/store/run-log.ts';
@@ -84,7 +83,7 @@ export function openDigests(store: LogStore, { endpoint, prefix, sweepMs, warn }
     /** References to the Slack messages of each digest. */
     messageRefs: openMessageRefs({
       ...store,
-      toKey: (day) => createKeys(prefix).digestMessageRefs(day),
+      toKey: (day) => store.keys.digestMessageRefs(day),
       expiry: { seconds: KEPT_SECONDS },
     }),
   };

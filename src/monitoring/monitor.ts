@@ -19,7 +19,6 @@ import type { AlertStore } from './alerts/store.ts';
 import { acquireLease } from '../jobs/locks/lease.ts';
 import { runChecks, isAbsent } from '../jobs/steps/checks.ts';
 import type { WorkerContext } from '../jobs/steps/worker-context.ts';
-import { createKeys } from '../jobs/store/keys.ts';
 import { readManagement } from '../jobs/store/managed-modules.ts';
 import { consume } from '../jobs/store/queues.ts';
 import { isRedisFailure } from '../jobs/store/redis.ts';
@@ -150,7 +149,7 @@ export async function monitorOnce(
   const module = context.modules.find(({ name }) => name === monitored.module);
   if (module === undefined) return;
   await delay(Math.random() * JITTER * monitored.everyMs, undefined, { signal: stop });
-  const lease = await acquireLease(store.redis, createKeys(store.prefix).monitorLease(module.name), worker, LEASE_MS);
+  const lease = await acquireLease(store.redis, store.keys.monitorLease(module.name), worker, LEASE_MS);
   if (lease === undefined) return;
   const signal = AbortSignal.any([stop, lease.signal]);
   // The actions at Hetzner are read apart from the module's checks, so that a failing check hides no action.

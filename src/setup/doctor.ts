@@ -14,6 +14,7 @@ import { count, listNames } from '../core/text.ts';
 import { isLost, HetznerError, openHetzner } from '../hetzner/index.ts';
 import type { ServerResponse } from '../hetzner/schemas.ts';
 import { getSshPort } from '../inventory/index.ts';
+import { openQuietStore } from '../jobs/store/append.ts';
 import { openPagerState } from '../monitoring/alerts/pager-state.ts';
 import { openCredentials } from '../jobs/steps/credentials.ts';
 import { HOSTS_AT_ONCE, getSshTarget } from '../jobs/steps/worker-context.ts';
@@ -85,7 +86,7 @@ async function checkSlack(slack: BotConfig['slack'] | 'off', { opsChannel }: Sha
 async function checkPaging(shared: SharedConfig): Promise<Result> {
   const redis = openRedis(shared.redis);
   try {
-    const warning = await openPagerState({ redis, prefix: shared.redisPrefix }).warning();
+    const warning = await openPagerState(openQuietStore(redis, shared.redisPrefix)).warning();
     return warning === '' ? result('pass', 'On, no failed request') : result('warn', warning, 'See docs/paging.md.');
   } catch (error) {
     if (!(error instanceof ExternalError)) throw error;

@@ -6,6 +6,7 @@ import { createSite } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
+import { openQuietStore } from '../../src/jobs/store/append.ts';
 import { markDeployed } from '../../src/jobs/store/managed-modules.ts';
 import type { Closer } from '../../src/jobs/index.ts';
 import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
@@ -145,7 +146,7 @@ it('Checks and sweeps go on after the clock was set back by a day', async () => 
 });
 
 it.each([[[]], [['base']]])('A full disk of install-01 has an alert of its own, with %j deployed', async (deployed) => {
-  for (const module of deployed) await markDeployed({ redis, prefix }, module);
+  for (const module of deployed) await markDeployed(openQuietStore(redis, prefix), module);
   for (const host of fleet.world.values()) host.isDiskFull = true;
   await openWorker(['base']);
   expect((await opened('disk')).consequence).toBe('/ is 100% full (install-01)');

@@ -8,8 +8,10 @@ export function withScriptHashes(plan: Plan, hashScript: (script: string) => str
   function withHashes<T>(part: T): T {
     if (Array.isArray(part)) return part.map(withHashes) as T;
     if (typeof part !== 'object' || part === null) return part;
-    const copy = Object.fromEntries(Object.entries(part).map(([key, value]) => [key, withHashes(value)]));
-    return ('scriptHash' in copy ? { ...copy, scriptHash: hashScript(copy.script) } : copy) as T;
+    const copy: Record<string, unknown> = Object.fromEntries(
+      Object.entries(part).map(([key, value]) => [key, withHashes(value)]),
+    );
+    return ('scriptHash' in copy ? { ...copy, scriptHash: hashScript(String(copy.script)) } : copy) as T;
   }
   return { ...plan, steps: withHashes(plan.steps) };
 }

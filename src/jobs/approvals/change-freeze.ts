@@ -5,7 +5,6 @@ import { openAuditLog } from '../audit/audit-log.ts';
 import { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
-import { createKeys } from '../store/keys.ts';
 
 /** A change freeze that a person has started. */
 export const Freeze = z.object({ person: Person, reason: z.string(), at: z.string() });
@@ -48,8 +47,8 @@ export function notFrozen(): RefusedError {
 }
 
 /** Reads the active freeze. Throws DefectError when it can't be parsed: then nothing may be changed either. */
-export async function readFreeze({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): Promise<Freeze | undefined> {
-  const text = await redis.get(createKeys(prefix).freeze);
+export async function readFreeze({ redis, keys }: Pick<LogStore, 'redis' | 'keys'>): Promise<Freeze | undefined> {
+  const text = await redis.get(keys.freeze);
   if (text === null) return undefined;
   const parsed = Freeze.safeParse(parseJson(text));
   if (parsed.success) return parsed.data;
@@ -62,7 +61,7 @@ export async function readFreeze({ redis, prefix }: Pick<LogStore, 'redis' | 'pr
 
 /** Every use of the kill switch is recorded in the audit log. */
 export function openFreeze(store: LogStore): FreezeSwitch {
-  const { freeze: key } = createKeys(store.prefix);
+  const { freeze: key } = store.keys;
   const auditLog = openAuditLog(store);
   return {
     frozen: () => readFreeze(store),

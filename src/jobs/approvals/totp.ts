@@ -6,7 +6,6 @@ import { openAuditLog } from '../audit/audit-log.ts';
 import type { Origin, Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
-import { createKeys } from '../store/keys.ts';
 import { requireReplicas } from '../store/redis.ts';
 
 /** RFC 6238 with the parameters that every authenticator app supports. */
@@ -112,7 +111,7 @@ function deferEncryption(key: Secret | undefined): () => Encryption {
 /** Checks a code and marks it as used. Throws RefusedError when it is wrong or was used, or after too many tries. */
 async function useCode(store: LogStore, base32: string, { person, via, code, interaction }: TypedCode): Promise<void> {
   const { redis, clock, replicated } = store;
-  const keys = createKeys(store.prefix);
+  const { keys } = store;
   const [used, counter] = [keys.totpUsed(person.id), keys.totpTries(person.id)];
   if (!/^\d{6}$/.test(code)) throw refuse('A one-time code has 6 digits.', 'KEYBUZZ_TOTP_WRONG', AGAIN);
   const lock = (place: string) => keys.totpLock(person.id, place);
@@ -135,7 +134,7 @@ async function useCode(store: LogStore, base32: string, { person, via, code, int
 /** `key` encrypts the secrets; undefined where this process has none. */
 export function openTotp(store: LogStore, key: Secret | undefined): Totp {
   const { redis } = store;
-  const keys = createKeys(store.prefix);
+  const { keys } = store;
   const auditLog = openAuditLog(store);
   const encryption = deferEncryption(key);
   const readSecret = async (person: Person): Promise<string | undefined> => {

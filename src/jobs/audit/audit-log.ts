@@ -5,7 +5,6 @@ import { wellFormed } from '../../core/text.ts';
 import { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../store/idempotency-keys.ts';
-import { createKeys } from '../store/keys.ts';
 import { requireReplicas } from '../store/redis.ts';
 import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 
@@ -138,10 +137,10 @@ export function parseEnd(member: string): RunsEnded['runs'] {
   return [{ run, seq: Number(seq), hash, ...(expiry === undefined ? {} : { expiresMs: Number(expiry) }) }];
 }
 
-/** Opens the audit log of a prefix. Every method throws ExternalError when Redis does not answer. */
-export function openAuditLog({ redis, prefix, clock, replicated }: Omit<LogStore, 'appended'>): AuditLog {
-  const { auditLog: key } = createKeys(prefix);
-  const idempotency = openIdempotencyKeys({ redis, prefix });
+/** Opens the audit log. Every method throws ExternalError when Redis does not answer. */
+export function openAuditLog({ redis, keys, clock, replicated }: Omit<LogStore, 'appended'>): AuditLog {
+  const { auditLog: key } = keys;
+  const idempotency = openIdempotencyKeys({ redis, keys });
 
   /** Returns the result of ENTER. */
   async function write(last: { seq: number; hash: string }, { body, effect }: Proposed, interaction?: string) {
@@ -207,7 +206,7 @@ const ENDS_AT_ONCE = 200;
 
 /** Enters the runs that have ended since the last sweep. Several workers may do so: each run is entered once. */
 export async function enterEnds(store: LogStore): Promise<void> {
-  const { ends: key } = createKeys(store.prefix);
+  const { ends: key } = store.keys;
   await openAuditLog(store).enter(async () => {
     const members = await store.redis.srandmember(key, ENDS_AT_ONCE);
     if (members.length === 0) return undefined;

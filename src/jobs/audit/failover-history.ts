@@ -4,7 +4,6 @@ import { count } from '../../core/text.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { RunState } from '../run/state.ts';
-import { createKeys } from '../store/keys.ts';
 import { openLog, type LogStore } from '../store/run-log.ts';
 
 /** Verbs that move a module's primary. */
@@ -21,7 +20,7 @@ function skipUnreadable(error: unknown): undefined {
 
 /** The newest run of this verb that proves a failover; undefined: there is none. */
 async function newestProof(store: LogStore, verb: string, module: string): Promise<Proof | undefined> {
-  const key = createKeys(store.prefix).runsByCommand(verb, module);
+  const key = store.keys.runsByCommand(verb, module);
   for (let from = 0; ; from += PAGE) {
     const ids = await store.redis.zrange(key, `${from}`, `${from + PAGE - 1}`, 'REV');
     for (const id of ids) {

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { parseJson } from '../../core/json.ts';
 import type { LogStore } from '../store/append.ts';
-import { createKeys } from '../store/keys.ts';
 import { KEYBUZZ, openAuditLog } from './audit-log.ts';
 
 /** One version of policy.yaml. */
@@ -18,7 +17,7 @@ export type PolicyVersion = z.infer<typeof PolicyVersion>;
  * were added and removed since then. Throws ExternalError when Redis does not answer.
  */
 export async function recordPolicy(store: LogStore, { hash, accounts }: PolicyVersion): Promise<void> {
-  const key = createKeys(store.prefix).policy;
+  const key = store.keys.policy;
   async function propose() {
     const last = PolicyVersion.safeParse(parseJson((await store.redis.get(key)) ?? '')).data;
     if (last?.hash === hash) return undefined;

@@ -1,7 +1,6 @@
 import { hashJson } from '../../core/hash.ts';
 import type { LogStore } from '../store/append.ts';
 import { openIdempotencyKeys } from '../store/idempotency-keys.ts';
-import { createKeys } from '../store/keys.ts';
 import { openAuditLog, type AuditLogBody } from './audit-log.ts';
 
 /** Refusals, and decisions about alerts: entries that change nothing else in the same write. */
@@ -21,8 +20,8 @@ return count`;
 /** The bot can read the audit log, and a one-time code in the wrong place is still valid. */
 const tidy = (text: string) => text.replace(/\b\d{6}\b/g, '******').slice(0, TEXT_CHARACTERS_MAX);
 
-async function countRefusal({ redis, prefix }: LogStore, person: string): Promise<number> {
-  const counter = createKeys(prefix).refusals(person.replace(/^slack:.*/, 'slack:'));
+async function countRefusal({ redis, keys }: LogStore, person: string): Promise<number> {
+  const counter = keys.refusals(person.replace(/^slack:.*/, 'slack:'));
   return Number(await redis.eval(COUNT, 1, counter, DAY_SECONDS));
 }
 

@@ -1,7 +1,6 @@
 import { listModules } from '../../modules/contract/plan.ts';
 import { RunEvent, type Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
-import { createKeys } from '../store/keys.ts';
 import { readEntries } from '../store/log-entries.ts';
 import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 import { openAuditLog, parseEnd, parseEntry, RunsEnded, type AuditLogBody, type AuditLogEvent } from './audit-log.ts';
@@ -107,7 +106,7 @@ function isMatchingRun({ verb, module }: AuditQuery, first: RunEvent | undefined
 /** The runs that may have events in the time range, newest first: also older ones that were still going on in it. */
 async function listRuns(store: LogStore, { sinceMs, untilMs }: AuditQuery): Promise<string[]> {
   const { redis } = store;
-  const keys = createKeys(store.prefix);
+  const { keys } = store;
   // In the order in which a run passes through them, so that none slips through.
   const active = new Set([
     ...(await redis.zrange(keys.open, 0, '-1')),

@@ -2,7 +2,6 @@ import { DAY_MS } from '../../core/clock.ts';
 import { count } from '../../core/text.ts';
 import { RunEvent } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
-import { createKeys } from '../store/keys.ts';
 import { readLastSeq } from '../store/run-log.ts';
 import { firstBrokenEvent, isLinked, readWritten, type WrittenEvent } from '../store/verify-chain.ts';
 import { AuditLogBody, KEYBUZZ, openAuditLog, parseEnd, RunsEnded } from './audit-log.ts';
@@ -41,13 +40,13 @@ export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Pr
   return results;
 }
 
-async function isListed({ redis, prefix }: LogStore, run: string): Promise<boolean> {
-  return (await redis.zscore(createKeys(prefix).runs, run)) !== null;
+async function isListed({ redis, keys }: LogStore, run: string): Promise<boolean> {
+  return (await redis.zscore(keys.runs, run)) !== null;
 }
 
 /** Ids of the runs that have a log, listed or not. */
-async function loggedRuns({ redis, prefix }: LogStore): Promise<Set<string>> {
-  const [before, after] = createKeys(prefix).log('*').split('*');
+async function loggedRuns({ redis, keys }: LogStore): Promise<Set<string>> {
+  const [before, after] = keys.log('*').split('*');
   const found = new Set<string>();
   let cursor = '0';
   do {
@@ -101,7 +100,7 @@ async function verifyAuditLog(store: LogStore) {
 async function findMissingEnds(store: LogStore, ended: readonly string[]): Promise<AuditFault[]> {
   const missing = new Set(ended);
   // The set `ends` is read first, because a sweep may move its members to the audit log meanwhile.
-  const members = await store.redis.smembers(createKeys(store.prefix).ends);
+  const members = await store.redis.smembers(store.keys.ends);
   for (const { run } of members.flatMap(parseEnd)) missing.delete(run);
   for await (const { body } of openAuditLog(store).written()) {
     for (const { run } of RunsEnded.safeParse(body).data?.runs ?? []) missing.delete(run);
@@ -126,7 +125,7 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
 
 /** Recomputes every hash chain, compares the logs with the list of runs, and ended runs with the audit log. */
 export async function verify(store: LogStore): Promise<Verified> {
-  const ids = await store.redis.zrange(createKeys(store.prefix).runs, 0, '-1', 'REV');
+  const ids = await store.redis.zrange(store.keys.runs, 0, '-1', 'REV');
   // Read before the logs: runs may end meanwhile.
   const auditLog = await verifyAuditLog(store);
   const { faults } = auditLog;

@@ -5,7 +5,6 @@ import { BOT_ITSELF, LocalStepBase } from '../../modules/contract/plan.ts';
 import { describeHolder, type Holder } from '../locks/locks.ts';
 import type { Change } from '../run/events.ts';
 import type { RunState } from '../run/state.ts';
-import { createKeys } from '../store/keys.ts';
 import { openLog } from '../store/run-log.ts';
 import type { WorkerContext, LocalKind } from '../steps/worker-context.ts';
 
@@ -60,7 +59,7 @@ async function readRun({ store, warn }: WorkerContext, runId: string): Promise<R
 async function notifyPreviousHolders(context: WorkerContext, lock: string): Promise<void> {
   const { store, queues } = context;
   const fenceIn = (state: RunState | undefined) => state?.fences.find((fence) => fence.lock === lock)?.number;
-  const ids = await store.redis.zrange(createKeys(store.prefix).open, 0, '-1');
+  const ids = await store.redis.zrange(store.keys.open, 0, '-1');
   // The logs are read before the lock. A run that claimed the lock then, and doesn't hold it afterwards, has lost it.
   const claims: { runId: string; number: number }[] = [];
   for (const runId of ids) {

@@ -2,7 +2,6 @@ import type { Plan } from '../../modules/contract/plan.ts';
 import { RunEvent } from '../run/events.ts';
 import { findExpiry } from '../run/expiry.ts';
 import type { LogStore } from '../store/append.ts';
-import { createKeys } from '../store/keys.ts';
 import { compressLog, readEntries } from '../store/log-entries.ts';
 import { firstBrokenEvent, parseWritten } from '../store/verify-chain.ts';
 
@@ -14,8 +13,7 @@ redis.call('DEL', KEYS[1], KEYS[2], KEYS[3])
 redis.call('ZREM', KEYS[5], ARGV[1])
 redis.call('ZREM', KEYS[6], ARGV[1])`;
 
-async function deleteRun({ redis, prefix }: LogStore, runId: string, { verb, module }: Plan): Promise<void> {
-  const keys = createKeys(prefix);
+async function deleteRun({ redis, keys }: LogStore, runId: string, { verb, module }: Plan): Promise<void> {
   const own = [keys.log(runId), keys.output(runId), keys.messageRefs(runId)];
   const shared = [keys.outbox, keys.runs, keys.runsByCommand(verb, module), keys.firstRun];
   await redis.eval(DELETE, 7, ...own, ...shared, runId);
@@ -40,8 +38,8 @@ async function pruneRun(store: LogStore, runId: string): Promise<number | undefi
 
 /** Compresses the logs of runs that ended a day ago, and deletes expired runs. Several workers may do so at once. */
 export async function pruneRuns(store: LogStore, signal?: AbortSignal): Promise<void> {
-  const { redis, prefix, clock } = store;
-  const { retention } = createKeys(prefix);
+  const { redis, keys, clock } = store;
+  const { retention } = keys;
   await clock.sync();
   for (const runId of await redis.zrangebyscore(retention, '-inf', clock.nowMs())) {
     if (signal?.aborted) return;

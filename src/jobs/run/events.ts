@@ -48,12 +48,10 @@ export const Gate = z.object({
 export type Gate = z.infer<typeof Gate>;
 
 /** Why a run needs no approval. `isAlone` is true if nobody else could review the run, which then needs no review. */
-export const BreakGlass = z.object({ reason: z.string(), isAlone: z.boolean().optional() });
-export type BreakGlass = z.infer<typeof BreakGlass>;
+const BreakGlass = z.object({ reason: z.string(), isAlone: z.boolean().optional() });
 
 /** Why an assistant wants a run, in its own words. */
-export const Proposal = z.object({ reason: z.string() });
-export type Proposal = z.infer<typeof Proposal>;
+const Proposal = z.object({ reason: z.string() });
 
 /** One thing a step changes or would change on a host. Secrets appear as placeholders. */
 export const Change = z.object({

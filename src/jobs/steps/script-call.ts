@@ -5,7 +5,6 @@ import type { Module } from '../../modules/contract/module.ts';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
 import { listSecrets } from '../../modules/contract/secrets.ts';
 import type { AssembledScript, Inputs } from '../../ssh/index.ts';
-import { createKeys } from '../store/keys.ts';
 import type { LogStore } from '../store/run-log.ts';
 import type { Fallback } from './credentials.ts';
 import { getModule, type WorkerContext } from './worker-context.ts';
@@ -32,7 +31,7 @@ async function storeScript(store: LogStore, script: AssembledScript): Promise<vo
   storedMs.set(store, known);
   const now = store.clock.nowMs();
   if (now - (known.get(script.hash) ?? -Infinity) < STORE_AGAIN_MS) return;
-  await store.redis.set(createKeys(store.prefix).script(script.hash), script.text, 'EX', SCRIPT_MEMORY_SECONDS);
+  await store.redis.set(store.keys.script(script.hash), script.text, 'EX', SCRIPT_MEMORY_SECONDS);
   known.set(script.hash, now);
 }
 
@@ -49,7 +48,7 @@ export async function plannedScript(
     await storeScript(store, ours);
     return ours;
   }
-  const kept = await store.redis.get(createKeys(store.prefix).script(step.scriptHash));
+  const kept = await store.redis.get(store.keys.script(step.scriptHash));
   if (kept !== null && sha256(kept) === step.scriptHash) return { text: kept, hash: step.scriptHash };
   throw new ConfigError(`The script ${step.script} has changed since the plan.`, {
     code: 'KEYBUZZ_PLAN_OUTDATED',

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import { ConfigError, DefectError } from '../../core/errors.ts';
-import { Secret } from '../../core/secret.ts';
+import type { Secret } from '../../core/secret.ts';
 import type { Repository } from '../../git/repository.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';

@@ -5,20 +5,27 @@ import type { RunEvent } from '../run/events.ts';
 import { findExpiry } from '../run/expiry.ts';
 import { remindAtMs } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
-import { createKeys } from './keys.ts';
-import type { SharedClock } from './redis-clock.ts';
+import { createKeys, type Keys } from './keys.ts';
+import { type SharedClock, openSharedClock } from './redis-clock.ts';
 import { requireReplicas } from './redis.ts';
 
 /** Where the logs are stored, and what else an append does. */
 export interface LogStore {
   redis: Redis;
   prefix: string;
+  keys: Keys;
   /** Redis runs with Sentinel: an append only counts once the replicas have it. */
   replicated: boolean;
   /** Timestamps the events, and tells when their deadlines have passed. */
   clock: SharedClock;
   /** Called after an append, unless the run already has unreported events. Not awaited, so it must not throw. */
   appended(runId: string): void;
+}
+
+/** Returns a store for a tool that works beside the bot and the workers. Its appends wake nobody, and wait for no replica. */
+export function openQuietStore(redis: Redis, prefix: string): LogStore {
+  const clock = openSharedClock(redis);
+  return { redis, prefix, keys: createKeys(prefix), replicated: false, clock, appended: () => undefined };
 }
 
 /**
@@ -91,7 +98,7 @@ export async function tryAppend(
   events: readonly RunEvent[],
   after: RunState,
 ): Promise<boolean> {
-  const keys = createKeys(store.prefix);
+  const { keys } = store;
   const changes = isListedAsChange(after) ? [keys.changes] : [];
   const taken = await store.redis.eval(
     APPEND,

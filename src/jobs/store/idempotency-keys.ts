@@ -1,6 +1,5 @@
 import { CommandError, RefusedError } from '../../core/errors.ts';
 import type { LogStore } from './append.ts';
-import { createKeys } from './keys.ts';
 
 /** Longer than an outage of all bots could delay an interaction. */
 export const IDEMPOTENCY_SECONDS = 30 * 24 * 3600;
@@ -21,8 +20,8 @@ interface IdempotencyKeys {
 }
 
 /** Every method throws ExternalError when Redis does not answer. */
-export function openIdempotencyKeys({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): IdempotencyKeys {
-  const key = (interaction: string) => createKeys(prefix).idempotency(interaction);
+export function openIdempotencyKeys({ redis, keys }: Pick<LogStore, 'redis' | 'keys'>): IdempotencyKeys {
+  const key = (interaction: string) => keys.idempotency(interaction);
   const remember = async (interaction: string) => {
     await redis.set(key(interaction), '1', 'EX', IDEMPOTENCY_SECONDS);
   };

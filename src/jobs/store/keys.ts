@@ -2,6 +2,7 @@
  * Returns all our Redis keys. BullMQ's queues have the same prefix. The braces are a hash tag, which keeps all keys in one slot
  * of a Redis Cluster, so that a Lua script can use several keys. Each comment below begins with the key's type.
  */
+// oxlint-disable-next-line max-lines-per-function -- It is one table, with a comment for each key.
 export function createKeys(prefix: string) {
   const at = (...parts: string[]) => [`{${prefix}}`, ...parts].join(':');
   return {

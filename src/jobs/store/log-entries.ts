@@ -1,7 +1,6 @@
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib';
 import type { LogStore } from './append.ts';
-import { createKeys } from './keys.ts';
 
 /** An event of a run's log as stored, not parsed. */
 export interface LogEntry {
@@ -33,8 +32,8 @@ async function decompress(earlier: Buffer): Promise<LogEntry[]> {
 }
 
 /** The entries of a log from this number on, whether it is compressed or not. */
-export async function readEntries({ redis, prefix }: LogStore, runId: string, from = 0): Promise<LogEntry[]> {
-  const stored = await redis.xrangeBuffer(createKeys(prefix).log(runId), `${from}-0`, '+');
+export async function readEntries({ redis, keys }: LogStore, runId: string, from = 0): Promise<LogEntry[]> {
+  const stored = await redis.xrangeBuffer(keys.log(runId), `${from}-0`, '+');
   const entries = stored.map(([id, fields]) => ({
     seq: Number.parseInt(id.toString(), 10),
     json: fields[1]?.toString() ?? '',
@@ -47,11 +46,11 @@ export async function readEntries({ redis, prefix }: LogStore, runId: string, fr
 
 /** Compresses a log that consists of these entries. Does nothing if it has grown since. */
 export async function compressLog(
-  { redis, prefix }: LogStore,
+  { redis, keys }: LogStore,
   runId: string,
   entries: readonly LogEntry[],
 ): Promise<void> {
   const lines = entries.slice(0, -1).map(({ json }) => json);
   const earlier = await promisify(brotliCompress)(lines.join('\n'), QUALITY);
-  await redis.eval(COMPRESS, 1, createKeys(prefix).log(runId), `${entries.length}-0`, earlier);
+  await redis.eval(COMPRESS, 1, keys.log(runId), `${entries.length}-0`, earlier);
 }

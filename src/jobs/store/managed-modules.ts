@@ -7,7 +7,6 @@ import { isChange, listStages, stepsOfStage } from '../../modules/contract/plan.
 import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
 import { readAdopted } from './adopted.ts';
-import { createKeys } from './keys.ts';
 import { openLog, type LogStore } from './run-log.ts';
 
 /** The modules that a run has changed, or found up to date. */
@@ -51,7 +50,7 @@ async function readEffect(store: LogStore, runId: string): Promise<Effect | unde
  */
 async function findLast(store: LogStore, verb: 'deploy' | 'remove', module: string): Promise<number> {
   const { redis } = store;
-  const keys = createKeys(store.prefix);
+  const { keys } = store;
   const releasedMs = await redis.hget(keys.released, module);
   const findAmong = async (runs: string): Promise<number> => {
     for (const runId of await redis.zrevrangebyscore(runs, '+inf', releasedMs ?? '-inf')) {
@@ -71,16 +70,16 @@ export async function readRemoval(store: LogStore, module: string): Promise<numb
 
 /** Records that KeyBuzz has deployed these modules. */
 export async function markDeployed(
-  { redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>,
+  { redis, keys }: Pick<LogStore, 'redis' | 'keys'>,
   ...modules: string[]
 ): Promise<void> {
-  await redis.sadd(createKeys(prefix).deployed, ...modules);
+  await redis.sadd(keys.deployed, ...modules);
 }
 
 /** Whether KeyBuzz has adopted the module, deployed it, or neither. */
 export async function readManagement(store: LogStore, module: string): Promise<Management> {
   if ((await readAdopted(store)).includes(module)) return 'adopted';
-  if ((await store.redis.sismember(createKeys(store.prefix).deployed, module)) === 1) return 'deployed';
+  if ((await store.redis.sismember(store.keys.deployed, module)) === 1) return 'deployed';
   if ((await findLast(store, 'deploy', module)) === 0) return 'unmanaged';
   await markDeployed(store, module);
   return 'deployed';

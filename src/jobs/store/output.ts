@@ -1,7 +1,6 @@
 import { isExcerpt } from '../../modules/contract/facts.ts';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
 import type { HostState, RunState, StepState } from '../run/state.ts';
-import { createKeys } from './keys.ts';
 import type { LogStore } from './run-log.ts';
 
 // The log of a service or app may hold a secret that we didn't recognise. So it is only in the output, which expires, and
@@ -21,11 +20,10 @@ interface Source {
 
 /** Stores the output of a host's newest attempt: for a day if the step prints logs. Sends its commands at once. */
 export async function saveOutput(
-  { redis, prefix }: LogStore,
+  { redis, keys }: LogStore,
   { runId, step, host }: Omit<Source, 'step'> & { step: ScriptStep },
   output: string,
 ): Promise<void> {
-  const keys = createKeys(prefix);
   const [key, seconds] = step.redactsAll
     ? [keys.serviceLogs(runId), DAY_SECONDS]
     : [keys.output(runId), OUTPUT_SECONDS];
@@ -33,8 +31,7 @@ export async function saveOutput(
 }
 
 /** Empty when there is none, or it has expired. */
-export async function readOutput({ redis, prefix }: LogStore, { runId, step, host }: Source): Promise<string> {
-  const keys = createKeys(prefix);
+export async function readOutput({ redis, keys }: LogStore, { runId, step, host }: Source): Promise<string> {
   const reads = [keys.output(runId), keys.serviceLogs(runId)].map((key) => redis.hget(key, `${step}.${host}`));
   return (await Promise.all(reads)).find((output) => output !== null) ?? '';
 }

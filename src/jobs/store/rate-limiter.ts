@@ -1,4 +1,3 @@
-import { createKeys } from './keys.ts';
 import type { LogStore } from './run-log.ts';
 
 /**
@@ -30,7 +29,7 @@ export interface SharedRateLimits {
 /** `processName` must be unique: it tells the calls of different processes apart. */
 export function sharedRateLimits(store: LogStore, processName: string): SharedRateLimits {
   const { redis } = store;
-  const keys = createKeys(store.prefix);
+  const { keys } = store;
   let calls = 0;
   return {
     async throttle(name, { max, perMs }) {

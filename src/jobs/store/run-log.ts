@@ -8,7 +8,6 @@ import { KEPT_DAYS } from '../run/expiry.ts';
 import { applyEvent } from '../run/reduce.ts';
 import type { RunState } from '../run/state.ts';
 import { tryAppend, type LogStore } from './append.ts';
-import { createKeys } from './keys.ts';
 import { readEntries, type LogEntry } from './log-entries.ts';
 
 export type { LogStore } from './append.ts';
@@ -63,8 +62,8 @@ export async function readEvents(store: LogStore, runId: string): Promise<RunEve
 }
 
 /** Returns the sequence number of the log's newest event, or 0 if the run has no log. */
-export async function readLastSeq({ redis, prefix }: LogStore, runId: string): Promise<number> {
-  const [newest] = await redis.xrevrange(createKeys(prefix).log(runId), '+', '-', 'COUNT', 1);
+export async function readLastSeq({ redis, keys }: LogStore, runId: string): Promise<number> {
+  const [newest] = await redis.xrevrange(keys.log(runId), '+', '-', 'COUNT', 1);
   return newest === undefined ? 0 : Number.parseInt(newest[0], 10);
 }
 
@@ -75,7 +74,7 @@ export async function readLastSeq({ redis, prefix }: LogStore, runId: string): P
 export async function hasEnded(store: LogStore, runId: string): Promise<boolean> {
   // The log is read first, because a run's first event and its place among the open runs are one write.
   if ((await readLastSeq(store, runId)) === 0) return false;
-  return (await store.redis.zscore(createKeys(store.prefix).open, runId)) === null;
+  return (await store.redis.zscore(store.keys.open, runId)) === null;
 }
 
 /**

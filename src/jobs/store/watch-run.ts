@@ -1,5 +1,4 @@
 import type { RunState } from '../run/state.ts';
-import { createKeys } from './keys.ts';
 import { withLogs } from './output.ts';
 import { withRedisErrors } from './redis.ts';
 import { openLog, type LogStore } from './run-log.ts';
@@ -28,9 +27,7 @@ export async function* watchRun(
     let state = await log.refresh();
     yield await withLogs(store, state);
     while (!isOver(state, untilWaiting) && !signal.aborted) {
-      await withRedisErrors(
-        reader.xread('BLOCK', BLOCK_MS, 'STREAMS', createKeys(store.prefix).log(runId), `${state.seq}-0`),
-      );
+      await withRedisErrors(reader.xread('BLOCK', BLOCK_MS, 'STREAMS', store.keys.log(runId), `${state.seq}-0`));
       const newer = await log.refresh();
       if (newer.seq === state.seq) continue;
       state = newer;

@@ -20,7 +20,9 @@ export function getKind<M extends 'preview' | 'check'>(
   step: Step,
   method: M,
 ): Extract<AnyKind, Record<M, unknown>> {
-  const kind: AnyKind | undefined = stepKinds[step.kind];
+  // A run log may name a kind that only another version has.
+  const kinds: Partial<Record<string, AnyKind>> = stepKinds;
+  const kind = kinds[step.kind];
   const hasMethod = (one: AnyKind): one is Extract<AnyKind, Record<M, unknown>> => method in one;
   if (kind !== undefined && hasMethod(kind) && kind.schema.safeParse(step).success) return kind;
   throw new DefectError(`The worker doesn't understand the step ${step.id}, of the kind ${step.kind}.`, {

@@ -6,7 +6,6 @@ import { acquireLease, tryClaim } from '../locks/lease.ts';
 import { lockNames } from '../locks/names.ts';
 import { startPruning } from '../retention/pruning.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
-import { createKeys } from '../store/keys.ts';
 import { openConsumer } from '../store/queues.ts';
 import { hasEnded, readLastSeq } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
@@ -15,7 +14,7 @@ import { advance } from './advance.ts';
 /** Advances the run while this worker holds its lease. Does nothing if another worker holds the lease. */
 async function advanceUnderLease(context: WorkerContext, runId: string, stop: AbortSignal): Promise<void> {
   const { store, worker, leaseMs } = context;
-  const lease = await acquireLease(store.redis, createKeys(store.prefix).lease(runId), worker, leaseMs);
+  const lease = await acquireLease(store.redis, store.keys.lease(runId), worker, leaseMs);
   if (lease === undefined) return;
   const signal = AbortSignal.any([stop, lease.signal]);
   // Every host in progress adds a listener, and Node warns of a leak above ten.
@@ -34,7 +33,7 @@ const SWEEP_SHARE = 0.8;
  * lost. A run that waits for people is not due until its approval needs a reminder or expires.
  */
 async function sweepRuns({ store, queues }: WorkerContext): Promise<void> {
-  const keys = createKeys(store.prefix);
+  const { keys } = store;
   await store.clock.sync();
   const due = await store.redis.zrangebyscore(keys.open, '-inf', store.clock.nowMs());
   if (due.length === 0) return;
@@ -58,7 +57,7 @@ async function sweepLocks(context: WorkerContext): Promise<void> {
 async function sweep(context: WorkerContext, sweepMs: number): Promise<void> {
   const { store, worker } = context;
   const shareMs = Math.max(1, Math.floor(sweepMs * SWEEP_SHARE));
-  if (!(await tryClaim(store.redis, createKeys(store.prefix).sweep, worker, shareMs))) return;
+  if (!(await tryClaim(store.redis, store.keys.sweep, worker, shareMs))) return;
   await sweepRuns(context);
   await sweepLocks(context);
   await enterEnds(context.store);

@@ -3,7 +3,6 @@ import type { Base, EngineOptions } from '../../jobs/engine.ts';
 import { alertReports, consumeReports } from '../../jobs/outbox/outbox.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { openIdempotencyKeys, staleInteraction } from '../../jobs/store/idempotency-keys.ts';
-import { createKeys } from '../../jobs/store/keys.ts';
 import type { Queues } from '../../jobs/store/queues.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 import type { ReportOptions } from '../../jobs/store/types.ts';
@@ -134,7 +133,7 @@ export function assembleAlerts({ store, queues }: Base, options: EngineOptions) 
     pager: openPagerState(store),
     /** Throws unless Redis accepts writes. A PING would not do, because a full or read-only Redis still responds. */
     async checkWritable() {
-      await store.redis.set(createKeys(prefix).alertProbe, '', 'XX');
+      await store.redis.set(store.keys.alertProbe, '', 'XX');
     },
     /** Calls the handler with the ID of each alert that has changed, like the engine's `consumeReports` does for runs. */
     consume: (handle: (id: string) => Promise<void>, reporting: ReportOptions) =>

@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { parseJson } from '../../core/json.ts';
 import { CheckResult } from '../../modules/contract/checks.ts';
 import { HostProblem } from '../../jobs/run/events.ts';
-import { createKeys } from '../../jobs/store/keys.ts';
 import { withRedisErrors } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 
@@ -34,13 +33,12 @@ export interface Monitored {
 }
 
 /** Replaces the latest results of one module. */
-export async function saveLatestResults({ redis, prefix }: LogStore, latest: LatestResults): Promise<void> {
-  await redis.hset(createKeys(prefix).latestResults, latest.module, JSON.stringify(latest));
+export async function saveLatestResults({ redis, keys }: LogStore, latest: LatestResults): Promise<void> {
+  await redis.hset(keys.latestResults, latest.module, JSON.stringify(latest));
 }
 
 /** The latest results of every module that has ever been checked. */
-export async function readLatestResults({ redis, prefix }: LogStore): Promise<LatestResults[]> {
-  const keys = createKeys(prefix);
+export async function readLatestResults({ redis, keys }: LogStore): Promise<LatestResults[]> {
   const kept = await redis.hgetall(keys.latestResults);
   return Object.values(kept).flatMap((text) => {
     const parsed = LatestResults.safeParse(parseJson(text));
@@ -49,14 +47,14 @@ export async function readLatestResults({ redis, prefix }: LogStore): Promise<La
 }
 
 /** The modules to monitor, according to the worker that started last. */
-export async function readMonitored({ redis, prefix }: LogStore): Promise<Monitored[]> {
-  const all = await redis.hgetall(createKeys(prefix).monitored);
+export async function readMonitored({ redis, keys }: LogStore): Promise<Monitored[]> {
+  const all = await redis.hgetall(keys.monitored);
   return Object.entries(all).map(([module, everyMs]) => ({ module, everyMs: Number(everyMs) }));
 }
 
 /** Replaces the list of monitored modules. */
-export async function writeMonitored({ redis, prefix }: LogStore, monitored: readonly Monitored[]): Promise<void> {
-  const { monitored: key } = createKeys(prefix);
+export async function writeMonitored({ redis, keys }: LogStore, monitored: readonly Monitored[]): Promise<void> {
+  const { monitored: key } = keys;
   const transaction = redis.multi().del(key);
   for (const { module, everyMs } of monitored) transaction.hset(key, module, everyMs);
   await withRedisErrors(transaction.exec());

@@ -1,4 +1,3 @@
-import { createKeys } from '../../jobs/store/keys.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 
 const VARIABLES = ['KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL'];
@@ -13,9 +12,9 @@ interface PagerState {
   warning(): Promise<string>;
 }
 
-/** Opens the pager's state under a prefix. */
-export function openPagerState({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): PagerState {
-  const { alertPager: key } = createKeys(prefix);
+/** Opens the pager's state. */
+export function openPagerState({ redis, keys }: Pick<LogStore, 'redis' | 'keys'>): PagerState {
+  const { alertPager: key } = keys;
   return {
     async register(variables) {
       const unset = (await redis.hkeys(key)).filter((known) => !variables.includes(known));

@@ -4,7 +4,6 @@ import { endChecks } from './feed.ts';
 import type { AlertStore } from './store.ts';
 import { KEPT_DAYS } from '../../jobs/run/expiry.ts';
 import type { LogStore } from '../../jobs/store/append.ts';
-import { createKeys } from '../../jobs/store/keys.ts';
 
 /**
  * Deletes a subject unless it has changed meanwhile. The subject stays while its newest alert is stored, because the numbers of a
@@ -29,8 +28,7 @@ function isEmpty({ alert, silence, watches }: SubjectState): boolean {
 }
 
 /** Deletes what was resolved long ago. KeyBuzz's own subjects are few and stay, so that their alerts keep counting up. */
-export async function pruneAlerts({ redis, prefix, clock }: LogStore, alerts: AlertStore): Promise<void> {
-  const keys = createKeys(prefix);
+export async function pruneAlerts({ redis, keys, clock }: LogStore, alerts: AlertStore): Promise<void> {
   // The versions are read before the states, so that each state is at least as new as its version.
   const versions = await redis.hgetall(keys.alertVersions);
   for (const state of await alerts.subjects()) {

@@ -2,7 +2,6 @@ import { CommandError, DefectError } from '../../core/errors.ts';
 import { parseJson } from '../../core/json.ts';
 import { KEPT_DAYS } from '../../jobs/run/expiry.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../../jobs/store/idempotency-keys.ts';
-import { createKeys } from '../../jobs/store/keys.ts';
 import { openMessageRefs, type MessageRefs } from '../../jobs/outbox/message-refs.ts';
 import { requireReplicas } from '../../jobs/store/redis.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
@@ -94,11 +93,10 @@ function createSerializer() {
 
 /** Stores a subject's new state and returns true. Returns false and stores nothing if another process has written first. */
 async function write(
-  { redis, prefix, replicated }: LogStore,
+  { redis, keys, replicated }: LogStore,
   { version, before, interaction }: Writing,
   { state, events, changed }: Reduced,
 ): Promise<boolean> {
-  const keys = createKeys(prefix);
   const id = changed?.id ?? '';
   const taken = await redis.eval(
     WRITE,
@@ -127,9 +125,8 @@ async function write(
 
 /** Opens the store. It calls `enqueue` with the ID of each alert that has changed, and doesn't wait for that call. */
 export function openAlertStore(store: LogStore, enqueue: (id: string) => void): AlertStore {
-  const { redis, prefix, replicated } = store;
-  const keys = createKeys(prefix);
-  const idempotency = openIdempotencyKeys({ redis, prefix });
+  const { redis, keys, replicated } = store;
+  const idempotency = openIdempotencyKeys({ redis, keys });
   const inTurn = createSerializer();
 
   async function change(name: string, input: AlertInput, interaction?: string): Promise<Reduced> {

@@ -1,7 +1,6 @@
 import { explainError } from '../../core/errors.ts';
 import { listNames } from '../../core/text.ts';
 import { freezeSentence, readFreeze, type FreezeSwitch } from '../../jobs/approvals/change-freeze.ts';
-import { createKeys } from '../../jobs/store/keys.ts';
 import type { LogStore } from '../../jobs/store/run-log.ts';
 import type { KnownHostsFile } from '../../ssh/index.ts';
 import { REPORTED_RULE } from '../alerts/alarm-rules.ts';
@@ -59,7 +58,7 @@ export const databaseSource: AlertSource<WorkerInput> = {
   title: "KeyBuzz's database has lost its data",
   pages: 'always',
   async *observe({ store }, { state }) {
-    const { dataLoss } = createKeys(store.prefix);
+    const { dataLoss } = store.keys;
     // Version 1.0.0 recorded a loss only in the alert.
     if (state.alert === undefined && (await store.redis.exists(dataLoss)) === 0) return;
     const isFrozen = (await readFreeze(store)) !== undefined;

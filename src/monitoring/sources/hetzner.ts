@@ -3,7 +3,6 @@ import { parseJson } from '../../core/json.ts';
 import { ActivityCursor, describeActivity, findRequested, type Activity } from '../../hetzner/activity.ts';
 import { ActionRequest } from '../../hetzner/schemas.ts';
 import { requireProject, type WorkerContext } from '../../jobs/steps/worker-context.ts';
-import { createKeys } from '../../jobs/store/keys.ts';
 import { CHECK_RULE, REPORTED_RULE } from '../alerts/alarm-rules.ts';
 import { failure, success } from '../alerts/source.ts';
 import { HETZNER_API_CHECK, HETZNER_SUBJECT } from '../alerts/state.ts';
@@ -31,7 +30,7 @@ async function findForeign(
   before: ActivityCursor | undefined,
   { cursor, actions }: Activity,
 ) {
-  const requests = await store.redis.zrange(createKeys(store.prefix).hetznerRequests, 0, '-1');
+  const requests = await store.redis.zrange(store.keys.hetznerRequests, 0, '-1');
   const own = requests.map((text) => {
     const request = ActionRequest.safeParse(parseJson(text)).data;
     return request && findRequested(request, actions);
@@ -59,8 +58,8 @@ export const hetznerSource: MonitorSource<Input> = {
   // No check can tell that an action was harmless.
   endsOnAck: (key) => key !== HETZNER_API_CHECK,
   async *observe({ context, alerts, module, signal }, { at }) {
-    const { redis, prefix } = context.store;
-    const { hetznerCursor, hetznerRequests } = createKeys(prefix);
+    const { redis, keys } = context.store;
+    const { hetznerCursor, hetznerRequests } = keys;
     const before = ActivityCursor.safeParse(parseJson((await redis.get(hetznerCursor)) ?? '')).data;
     let activity: Activity;
     try {

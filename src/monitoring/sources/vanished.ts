@@ -6,7 +6,6 @@ import { hostsOfModule } from '../../modules/contract/module.ts';
 import type { Observation } from '../alerts/alarm-rules.ts';
 import { failure, type Poll } from '../alerts/source.ts';
 import { readRemoval } from '../../jobs/store/managed-modules.ts';
-import { createKeys } from '../../jobs/store/keys.ts';
 import type { Round } from './round.ts';
 
 // A service or app that ran before and is gone alerts until it is back, or until somebody acknowledges the alert.
@@ -55,8 +54,8 @@ async function wasRemoved({ context, module }: Round, { name, at, service }: See
 
 /** Updates the list of what a module has seen. Returns the entries that are gone, unless a person or a run explains that. */
 async function track(round: Round, { state, confirmed }: Poll, update: (before: Seen[]) => Seen[]): Promise<Seen[]> {
-  const { redis, prefix } = round.context.store;
-  const { seen } = createKeys(prefix);
+  const { redis, keys } = round.context.store;
+  const { seen } = keys;
   const stored = await redis.hget(seen, state.subject);
   const all = update(z.array(Seen).safeParse(parseJson(stored ?? '[]')).data ?? []);
   const missed: Seen[] = [];

@@ -6,6 +6,7 @@ import { preinstall } from '../../../sandbox/demo/running-fleet.ts';
 import { createSite } from '../../../sandbox/demo/site.ts';
 import { startFleet } from '../../../sandbox/fleet/index.ts';
 import { findRedisServer, startPrivateRedis, type PrivateRedis } from '../../../sandbox/redis.ts';
+import { openQuietStore } from '../../../src/jobs/store/append.ts';
 import { markDeployed } from '../../../src/jobs/store/managed-modules.ts';
 import { openCredentials } from '../../../src/jobs/steps/credentials.ts';
 import { redis as redisModule } from '../../../src/modules/redis/index.ts';
@@ -125,7 +126,7 @@ export async function openInstallation(ntfy: Ntfy, onClose: (close: () => unknow
   onClose(() => real.close());
   const redis = new Redis(real.redis.url).on('error', () => undefined);
   onClose(() => redis.disconnect());
-  await markDeployed({ redis, prefix: 'keybuzz' }, 'redis');
+  await markDeployed(openQuietStore(redis, 'keybuzz'), 'redis');
   await openCredentials(real.credentialsDirectory).save('redis', redisModule.credentials, 'generated');
 
   const [bot, worker] = await Promise.all([real.start('bot'), real.start('worker')]);

@@ -182,25 +182,23 @@ describe('deploy all and validate, on a real Redis and simulated hosts', () => {
     const readLine = async (section: string, title: string) => {
       const state = await bench.reached(await bench.start({ verb: 'validate', module: '' }), 0, 'ended', 'paused');
       const checklist = buildChecklist(state);
-      return { checklist, line: checklist?.lines.find((one) => one.section === section && one.title === title) };
+      return { checklist, line: checklist.lines.find((one) => one.section === section && one.title === title) };
     };
     const { checklist, line } = await readLine('Failovers tested', 'Redis');
     expect(line).toMatchObject({
       answer: 'pass',
       evidence: expect.stringMatching(new RegExp(`failover today: outage [\\d.]+s \\(run ${moved}\\)`)) as unknown,
     });
-    const answers = Object.fromEntries(
-      (checklist?.lines ?? []).map((one) => [`${one.section}/${one.title}`, one.answer]),
-    );
+    const answers = Object.fromEntries(checklist.lines.map((one) => [`${one.section}/${one.title}`, one.answer]));
     expect(answers).toMatchObject({ 'Base/Base system on all hosts': 'pass', 'Stateful/Redis': 'pass' });
     expect(answers).toMatchObject({ 'Stateful/MinIO': 'unknown', 'Base/Credentials': 'pass' });
-    expect([checklist?.isComplete, checklist?.blocking]).toEqual([false, []]);
+    expect([checklist.isComplete, checklist.blocking]).toEqual([false, []]);
     await chmod(join(bench.credentialsDirectory, 'redis.env'), 0o644);
     hostNamed('redis-02').deployed.delete(BASE);
     const broken = await readLine('Base', 'Credentials');
     expect(broken.line).toMatchObject({ answer: 'fail', evidence: expect.stringContaining('redis.env') as unknown });
     // The worker refuses credentials that others may read, so it can no longer check redis.
-    expect(broken.checklist?.blocking).toMatchObject([
+    expect(broken.checklist.blocking).toMatchObject([
       { module: 'base', checks: expect.arrayContaining(['firewall']) as unknown, blocks: ['redis'] },
       { module: 'redis', blocks: [] },
     ]);

@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
 import { openAuditLog } from '../../../src/jobs/audit/audit-log.ts';
+import { openQuietStore } from '../../../src/jobs/store/append.ts';
 import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
 import { startRedis } from '../../helpers/redis.ts';
 import { OLGA } from '../../helpers/runs.ts';
@@ -17,7 +18,7 @@ it("an audit entry has Redis's current time, although the process's clock lags a
     redis.time = readTime;
 
     const startMs = Date.now();
-    const log = openAuditLog({ redis, prefix: 'test', clock, replicated: false });
+    const log = openAuditLog({ ...openQuietStore(redis, 'test'), clock });
     await log.enter(() => Promise.resolve({ body: { type: 'totp.enrolled', person: OLGA } }));
     const times: number[] = [];
     for await (const { at } of log.written()) times.push(Date.parse(String(at)));

@@ -4,8 +4,7 @@ import { script as scriptKind } from '../../../src/jobs/kinds/script.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { applyEvent } from '../../../src/jobs/run/reduce.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
-import { tryAppend } from '../../../src/jobs/store/append.ts';
-import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
+import { tryAppend, openQuietStore } from '../../../src/jobs/store/append.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { nextEvent, openLog, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import type { ScriptRequest } from '../../../src/ssh/connection/exec-script.ts';
@@ -34,13 +33,7 @@ describe('work on a host', () => {
 
   /** Starts the work after `body` was appended between the decision and the start. */
   async function workAfter(body: EventBody | undefined): Promise<{ commands: number; types: string[] }> {
-    const store: LogStore = {
-      redis,
-      prefix: freshPrefix(),
-      replicated: false,
-      clock: openSharedClock(redis),
-      appended: () => undefined,
-    };
+    const store: LogStore = openQuietStore(redis, freshPrefix());
     const first = nextEvent(undefined, requested(buildPlan([step])), Date.now());
     await tryAppend(store, RUN, [first], applyEvent(RUN, undefined, first));
     const [ours, theirs] = [openLog(store, RUN), openLog(store, RUN)];

@@ -2,9 +2,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/glo
 import { hashJson } from '../../../src/core/hash.ts';
 import { applyEvent } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
-import { tryAppend } from '../../../src/jobs/store/append.ts';
+import { tryAppend, openQuietStore } from '../../../src/jobs/store/append.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
-import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { cacheLogs, nextEvent, openLog, readEvents, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import { firstBrokenEvent, readWritten, type WrittenEvent } from '../../../src/jobs/store/verify-chain.ts';
@@ -37,13 +36,7 @@ describe('the run log', () => {
       password: undefined,
     };
     const redis = (store as LogStore | undefined)?.redis ?? openRedis(endpoint);
-    store = {
-      redis,
-      prefix: freshPrefix(),
-      replicated: false,
-      clock: openSharedClock(redis),
-      appended: () => undefined,
-    };
+    store = openQuietStore(redis, freshPrefix());
     const event = nextEvent(undefined, requested(buildPlan([changeStep('servers', ['redis-01'])])), Date.now());
     expect(await tryAppend(store, RUN, [event], applyEvent(RUN, undefined, event))).toBe(true);
   });

@@ -8,8 +8,7 @@ import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
 import { monitorOnce } from '../../../src/monitoring/monitor.ts';
 import { applyLocally } from '../../../src/jobs/worker/apply-step.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
-import { tryAppend } from '../../../src/jobs/store/append.ts';
-import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
+import { tryAppend, openQuietStore } from '../../../src/jobs/store/append.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { openLog, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import { advance } from '../../../src/jobs/worker/advance.ts';
@@ -51,8 +50,7 @@ describe('a worker', () => {
   const unanswered = () => away.ping().then(() => []);
 
   function createStore(): LogStore {
-    const clock = openSharedClock(redis);
-    return { redis, prefix: freshPrefix(), replicated: false, clock, appended: () => undefined };
+    return openQuietStore(redis, freshPrefix());
   }
 
   /** Writes the events of a simulated run to a log. */
