@@ -5,7 +5,7 @@ import { Policy } from '../../src/commands/policy/schema.ts';
 import { VERBS } from '../../src/commands/verbs/index.ts';
 import { findRights } from '../../src/commands/visibility.ts';
 import { KeybuzzError, RefusedError } from '../../src/core/errors.ts';
-import { isChange, type Plan } from '../../src/modules/contract/plan.ts';
+import { isChange, type Plan, isScript } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { ACTION_IDS } from '../../src/presenters/message/actions.ts';
 import { fakeEngine, hashScript } from '../commands/fakes.ts';
@@ -92,7 +92,7 @@ function asMallory(way: (typeof WAYS)[number], text: string): Promise<Reply | Ke
 
 /** Scripts of `apps` only talk to the API of Kubernetes. */
 function changes({ steps, module: own }: Plan, module: string): boolean {
-  const changing = steps.filter(isChange).filter((step) => step.kind !== 'script' || !step.script.startsWith('apps/'));
+  const changing = steps.filter(isChange).filter((step) => !isScript(step) || !step.script.startsWith('apps/'));
   const hosts = changing.flatMap((step) =>
     'work' in step ? step.work.map((work) => ('host' in work ? work.host : '')) : [],
   );

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { HostWork } from '../../src/modules/contract/plan.ts';
+import { type HostWork, isScript } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { pathOfScript } from '../../src/modules/shared/assemble-script.ts';
@@ -13,9 +13,7 @@ const ENVIRONMENT = /^(BASH_REMATCH|REPLY|EPOCHREALTIME|HOSTNAME|UID|ID|PATH|HOM
 
 const steps = [...ALL_PLANS.deployed, ...ALL_PLANS.adopted].flatMap((plan) => plan.steps);
 const calls: (HostWork & { script: string })[] = [
-  ...steps.flatMap((step) =>
-    step.kind === 'script' ? step.work.map((work) => ({ ...work, script: step.script })) : [],
-  ),
+  ...steps.flatMap((step) => (isScript(step) ? step.work.map((work) => ({ ...work, script: step.script })) : [])),
   ...MODULES.flatMap((module) => [...module.probes(inventory), ...(module.outsideProbes?.(inventory) ?? [])]),
 ];
 const scripts = allScripts();
