@@ -70,6 +70,9 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
     const { Queue } = await import('./bullmq.ts');
     const queue = new Queue(name, { connection, prefix: `{${prefix}}`, defaultJobOptions: { attempts: 1 } });
     queue.on('error', () => undefined);
+    // BullMQ never recovers a queue whose first commands have failed, so the next caller gets a new queue. Whoever uses this
+    // queue gets its error.
+    queue.waitUntilReady().catch(() => opened.delete(name));
     return queue;
   }
   function getQueue(name: QueueName): Promise<Queue> {

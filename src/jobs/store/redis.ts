@@ -95,6 +95,8 @@ export async function withRedisErrors<T>(command: Promise<T>): Promise<T> {
   try {
     return await command;
   } catch (cause) {
+    // BullMQ may have sent the command over a connection that has explained the error already.
+    if (isRedisFailure(cause)) throw cause;
     const replyError = explainReplyError(cause);
     if (replyError !== undefined) throw replyError;
     throw new ExternalError("KeyBuzz can't reach its database.", {
