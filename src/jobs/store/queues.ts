@@ -164,7 +164,7 @@ export async function openConsumer<T>(endpoint: RedisEndpoint, prefix: string, c
   return () => (closing ??= close());
 }
 
-/** Like `openConsumer`, but returns before BullMQ has been loaded. */
+/** Starts consuming a queue in the background, without waiting for BullMQ to load. Returns a function that stops consuming. */
 export function consume<T>(endpoint: RedisEndpoint, prefix: string, consumer: Consumer<T>): Closer {
   const opened = openConsumer(endpoint, prefix, consumer);
   return async () => (await opened)();

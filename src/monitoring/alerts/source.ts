@@ -51,7 +51,7 @@ export interface AlertSource<Input> {
   endsOnAck?: (key: string) => boolean;
   /** Set if each machine reports its own check. The text explains why the check of a silent machine leaves the alert. */
   abandonedBecause?: string;
-  /** Yields reports. Each report is stored before the source continues. */
+  /** Yields what the source has observed. `feed` stores each report in Redis before it asks the source for the next report. */
   observe(input: Input, poll: Poll): Iterable<Report> | AsyncIterable<Report>;
 }
 

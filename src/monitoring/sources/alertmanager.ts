@@ -30,7 +30,7 @@ interface ReportedAlerts {
   observations: Observation[];
 }
 
-/** Alerts are grouped into subjects by the first of these labels that is set. */
+/** The labels by which Alertmanager's alerts are grouped into subjects. Of these labels, the first one that an alert has counts. */
 const GROUP_LABELS = ['module', 'service', 'job'];
 /** The first of these labels that is set says where an alert fires. In Kubernetes, `instance` is only the exporter. */
 const PLACE_LABELS = ['node', 'host', 'instance', ...GROUP_LABELS];

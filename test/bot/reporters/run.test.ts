@@ -126,6 +126,7 @@ describe('reporter', () => {
     const { slack, engine, clock, settle } = await openBench();
     engine.append(RUN, runs.statusRequested());
     await settle();
+    // The bench's clock is simulated, so this sets it back at once.
     await clock.sleep(-DAY_MS);
     const startMs = clock.nowMs();
     engine.append(RUN, runs.stepStarted('checks'));
