@@ -11,16 +11,19 @@ import { APPS_MODULE } from '../modules/contract/apps.ts';
 import { pickExplanation, type CheckResult } from '../modules/contract/checks.ts';
 import { SERVICES_MODULE } from '../modules/contract/services.ts';
 
-/** The modules whose failures have nothing to do with each other. */
+/** The modules that collect unrelated things, so that one failure says nothing about the next. */
 export const COLLECTIONS = [SERVICES_MODULE, APPS_MODULE];
 
-/** Whether its message lists everything that has joined it. */
+/** True if the alert's message lists each of its failures, instead of naming one common cause. */
 export const isList = ({ subject }: Alert) => isFromAlertmanager(subject) || subject === HETZNER_SUBJECT;
 
-/** Critical ones first. */
+/** The sort key that puts critical checks first. */
 export const rank = ({ severity }: Pick<AlertCheck, 'severity'>) => (severity === 'critical' ? 0 : 1);
 
-/** One result for each check, as in `status`: the sources of backups are watched apart, but often fail for one cause. */
+/**
+ * Merges the results of all backup sources into one result for each check, as `status` shows them. The sources are
+ * monitored separately, but they often fail for the same reason.
+ */
 function mergeSources(results: readonly CheckResult[]): CheckResult[] {
   const listOf = (key: string) => results.filter(({ check }) => checkOfKey(check) === checkOfKey(key));
   return results
@@ -32,12 +35,15 @@ function mergeSources(results: readonly CheckResult[]): CheckResult[] {
     });
 }
 
-/** The checks that fail now; without any, those that still alarm, or all of them once the alert is resolved. */
+/**
+ * Lists the checks that an alert's message shows. These are the checks that fail now, or else the checks that are still
+ * recovering. A resolved alert shows all of its checks.
+ */
 export function listAlarmingChecks(alert: Alert): CheckResult[] {
   const open = alarming(alert);
   const failing = open.filter(([, { isRecovering }]) => !isRecovering);
   const shown = [failing, open].find(({ length }) => length > 0) ?? Object.entries(alert.checks);
-  // The newest failure leads: an old one must not hide it.
+  // The newest failure comes first, so that an old failure doesn't hide it.
   if (COLLECTIONS.includes(alert.subject)) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
   if (isList(alert)) shown.sort(([, a], [, b]) => rank(a) - rank(b));
   const results = shown.map(([check, { answer, value, text, ...rest }]) => ({

@@ -26,13 +26,15 @@ import { remedyActions } from './run/remedy-actions.ts';
 import { serviceActions } from './services-message.ts';
 import { checkLines, consequence } from './status-message.ts';
 
-/** The newest run that changed the module, and the address of its message; empty when there is none. */
+/**
+ * The newest run that has changed the module. `link` is the URL of the run's message, or empty if it has no message.
+ */
 export interface LastChange {
   run: RunState;
   link: string;
 }
 
-/** Everything an alert's message is drawn from. */
+/** All the data that an alert's message needs. */
 export interface AlertView {
   alert: Alert;
   subject: Pick<SubjectState, 'silence' | 'suppressedBy'>;
@@ -44,13 +46,16 @@ const LISTED_MAX = 10;
 
 interface Cause {
   mark: Mark;
-  /** "RabbitMQ is down on queue-02". */
+  /** Such as "RabbitMQ is down on queue-02". */
   headline: string;
-  /** What it means for users; empty when nothing is known. */
+  /** What the failure means for users. It is empty if that is not known. */
   consequence: string;
 }
 
-/** "Hetzner reported redis-02 as off." Without any such report, what to do. */
+/**
+ * Says what Hetzner has reported about unreachable hosts, such as "Hetzner reported redis-02 as off." If there is no
+ * report, it gives general advice.
+ */
 function describePower(checks: readonly CheckResult[]): string {
   const reports = ['off', 'running'].flatMap((power) => {
     const hosts = checks.filter(({ value }) => value === power).map(({ check }) => check);
@@ -59,7 +64,7 @@ function describePower(checks: readonly CheckResult[]): string {
   return reports.length === 0 ? 'Check power and network.' : `Hetzner reported ${reports.join(', and ')}.`;
 }
 
-/** The reset of the first unreachable host. */
+/** The button that plans a hard reset of the first unreachable host. */
 function offerReset(checks: readonly CheckResult[]): Action[] {
   const hosts = checks.filter(({ value }) => value !== 'refused').map(({ check }) => check);
   return hosts.slice(0, 1).map((host) => ({
@@ -69,7 +74,10 @@ function offerReset(checks: readonly CheckResult[]): Action[] {
   }));
 }
 
-/** A host that responds but refuses the login is not called unreachable: its services may be fine. */
+/**
+ * The cause of an alert about hosts. A host that refuses the login is not called unreachable, because its services may
+ * be fine.
+ */
 function causeOfHosts(checks: readonly CheckResult[]): Cause {
   const refused = checks.filter(({ value }) => value === 'refused');
   const silent = checks.filter(({ value }) => value !== 'refused').map(({ check }) => check);
@@ -100,13 +108,13 @@ function causeAtHetzner([first, ...others]: readonly CheckResult[]): Cause {
   };
 }
 
-/** A line for each of the first texts, and one that counts the rest. */
+/** Returns a line for each of the first ten texts, and a line that counts the rest. */
 function listFirst(texts: readonly string[]): Text[] {
   const rest = texts.length > LISTED_MAX ? [`and ${texts.length - LISTED_MAX} more`] : [];
   return [...texts.slice(0, LISTED_MAX), ...rest].map((text) => [text]);
 }
 
-/** What the headline of a list only counts. */
+/** Lists the further failures of an alert whose headline only says "and 3 more". */
 function furtherAlerts(alert: Alert): Part[] {
   const [, ...others] = isList(alert) ? listAlarmingChecks(alert) : [];
   return others.length === 0 ? [] : [{ kind: 'lines', lines: listFirst(others.map(({ text }) => text)) }];
@@ -117,7 +125,7 @@ function logParts(alert: Alert): Part[] {
   return text === '' ? [] : [...paragraph([bold(`Log of ${app || 'the pod'}`)]), { kind: 'output', text, keep: 'end' }];
 }
 
-/** What an alert is about, in one sentence: the cause, not the checks that failed because of it. */
+/** Sums up an alert. The headline names the cause, and not the checks that have failed because of it. */
 export function causeOfAlert(alert: Alert): Cause {
   const { subject } = alert;
   const checks = listAlarmingChecks(alert);
@@ -148,7 +156,7 @@ function changeFact({ lastChange, alert }: AlertView): Fact[] {
   if (lastChange === undefined) return [];
   const { run } = lastChange;
   const { app } = run.plan;
-  // Some app has always just been released.
+  // Releases are frequent, so a release is only mentioned if the alert is about the same app.
   if (app !== undefined && !listAlarmingChecks(alert).some(({ text }) => text.includes(app.name))) return [];
   const { openedAt } = alert;
   const { endedAt } = run;
@@ -161,7 +169,7 @@ function changeFact({ lastChange, alert }: AlertView): Fact[] {
   return [{ label: 'Last change', value: say`${link(lastChange.link, run.command)}, ${run.person.name}, ${when}` }];
 }
 
-/** Who deals with it, and why nothing more is posted. */
+/** Says who has acknowledged the alert, and whether the alert is silenced or suppressed. */
 function peopleLines({ alert, subject }: AlertView): Text[] {
   const { acknowledged } = alert;
   const { silence, suppressedBy } = subject;
@@ -210,7 +218,7 @@ function offerActions(view: AlertView): Action[] {
   ];
 }
 
-/** "Resolved after 12 min: RabbitMQ on queue-02". */
+/** The message of an alert that has ended, such as "Resolved after 12 min: RabbitMQ on queue-02". */
 function endedMessage(alert: Alert): Message {
   const lasted = formatDuration(Date.parse(alert.resolvedAt ?? alert.openedAt) - Date.parse(alert.openedAt));
   const expired = Object.entries(alert.checks).filter(([, { hasExpired }]) => hasExpired);
@@ -231,7 +239,7 @@ function endedMessage(alert: Alert): Message {
   return { mark: 'healthy', title: say`${bold(`Resolved after ${lasted}`)}: ${what}` };
 }
 
-/** An alert's message, edited in place while it lasts. */
+/** An alert's main message. Slack edits the message until the alert is resolved. */
 export function alertMessage(view: AlertView): Message {
   const { alert } = view;
   if (alert.resolvedAt !== undefined) return endedMessage(alert);
@@ -250,12 +258,12 @@ export function alertMessage(view: AlertView): Message {
   };
 }
 
-/** The first reply: which checks failed, for whoever looks closer. */
+/** The first reply in an alert's thread. It lists the failed checks. */
 export function failedChecksMessage(alert: Alert): Message {
   const checks = listAlarmingChecks(alert);
   if (COLLECTIONS.includes(alert.subject)) {
     const texts = [...new Set(checks.map(({ text }) => text))];
-    // It stays in the thread after the alert is resolved.
+    // This reply stays in the thread after the alert is resolved, so its title is in the past tense.
     return { title: [`${count(texts.length, 'problem')} found`], lines: texts.map((text) => [text]) };
   }
   const module = findModule(alert.subject);
@@ -272,12 +280,15 @@ export function failedChecksMessage(alert: Alert): Message {
   };
 }
 
-/** Severity only counts for Alertmanager: all of our own failed checks are critical. */
+/**
+ * The mark of a reply about a new failure. Severity only counts for Alertmanager's alerts, because all of our own
+ * failed checks are critical.
+ */
 function markOfNews(subject: string, severity: AlertCheck['severity'] | undefined): Mark {
   return isFromAlertmanager(subject) && severity === 'critical' ? 'down' : 'degraded';
 }
 
-/** A reply when something new fails after somebody has acknowledged the alert. */
+/** The reply that is posted if something new fails after somebody has acknowledged the alert. */
 export function joinedMessage({ voided, subject, checks }: Alert): Message {
   const newest = voided.at(-1);
   const who: Text = newest === undefined ? [] : [person(newest.person)];
@@ -289,7 +300,7 @@ export function joinedMessage({ voided, subject, checks }: Alert): Message {
   };
 }
 
-/** A reply when something else fails while an alert of `services`, `apps` or Alertmanager is open. */
+/** The reply that is posted if something else fails while an alert of `services`, `apps` or Alertmanager is open. */
 export function newFailureMessage(subject: string, failures: NonNullable<Alert['joins']>): Message {
   const [first, ...others] = failures.toSorted((a, b) => rank(a) - rank(b) || b.at.localeCompare(a.at));
   return {
@@ -299,7 +310,7 @@ export function newFailureMessage(subject: string, failures: NonNullable<Alert['
   };
 }
 
-/** A reply when nobody has acknowledged the alert; it mentions those on call. */
+/** The reply that is posted if nobody has acknowledged the alert in time. It mentions the people on call. */
 export function escalationMessage(alert: Alert, onCall: Text): Message {
   const whom: Text = onCall.length === 0 ? [] : [...onCall, ' '];
   return {
@@ -308,7 +319,7 @@ export function escalationMessage(alert: Alert, onCall: Text): Message {
   };
 }
 
-/** One alert, or only a silence, on a line of a list. */
+/** Formats a subject's alert as one line of a list. If the subject has no alert, the line shows its silence. */
 export function alertLine({ alert, silence, subject }: SubjectState): Text {
   const silenced = silence === undefined ? [] : say`silenced until ${time(silence.until)}`;
   if (alert === undefined) return say`${mark('silent')} ${subject}: ${silenced}`;
@@ -320,7 +331,7 @@ export function alertLine({ alert, silence, subject }: SubjectState): Text {
   );
 }
 
-/** With a button until somebody is on it. */
+/** A line of the list of alerts. It has an Acknowledge button until somebody has acknowledged the alert. */
 function alertPart(subject: SubjectState): Part {
   const { alert } = subject;
   const text = alertLine(subject);
@@ -328,7 +339,10 @@ function alertPart(subject: SubjectState): Part {
   return { kind: 'row', text, action: { id: 'alert_ack', value: alert.id, label: 'Acknowledge' } };
 }
 
-/** The open alerts, and when each module was last checked: no alert may as well mean that nobody looked. */
+/**
+ * The answer to `alerts`. It also says when the modules were last checked, because an empty list could otherwise mean
+ * that monitoring has stopped.
+ */
 export function alertsMessage(
   subjects: readonly SubjectState[],
   asked: readonly { module: string; at: string }[],

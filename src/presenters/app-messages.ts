@@ -22,13 +22,15 @@ function describeReadiness({ kind, ready, wanted, schedule, failure }: AppSummar
   return [failure === '' ? `CronJob${schedule === 'suspended' ? ', suspended' : ''}` : 'last run failed'];
 }
 
-/** The button to the logs of the app that these results complain about, if any. */
+/** Returns the button that shows the logs of the app which these results name, or no button if they name no app. */
 export function logActions(results: readonly CheckResult[]): Action[] {
   const app = results.find(({ log }) => log !== undefined)?.log?.app ?? '';
   return app === '' ? [] : [{ id: 'logs', value: app, label: 'Show logs' }];
 }
 
-/** The answer to `apps`. Those with a problem come first and Kubernetes' own last, as Slack cuts a long list. */
+/**
+ * The answer to `apps`. Slack cuts a long list, so apps with a problem come first, and Kubernetes' own apps come last.
+ */
 export function appsMessage(checks: readonly CheckResult[]): Message {
   const apps = checks.find((one) => one.apps !== undefined)?.apps;
   const failing = checks.filter(({ answer }) => !isPassing(answer));

@@ -13,7 +13,7 @@ function describeLogin({ loginUid }: Person): string {
   return loginUid === NO_LOGIN_UID ? ' (no login UID)' : ` (login UID ${loginUid})`;
 }
 
-/** Decisions, newest first. */
+/** The answer to `audit`. It lists people's decisions, newest first. */
 export function auditMessage({ since, entries, more }: Extract<Reply, { kind: 'audit' }>): Message {
   const rows = entries.map(({ at, person: who, what, about, run, text }): Text[] => [
     [time(at)],
@@ -33,7 +33,7 @@ export function auditMessage({ since, entries, more }: Extract<Reply, { kind: 'a
   };
 }
 
-/** Whether all logs are intact. */
+/** The answer to `audit verify`. It says whether the audit log and the logs of all runs are intact. */
 export function verifiedMessage({ runs, events, entries, auditLogHead, lostAt, faults }: Verified): Message {
   if (runs === 0 && auditLogHead === '' && faults.length === 0) {
     const hint = say`Unless KeyBuzz was just installed, its database has lost its data.`;

@@ -11,7 +11,10 @@ type Source = BackupOverview['sources'][number];
 
 const at = (seconds: number) => time(new Date(seconds * 1000).toISOString());
 
-/** Times are whole seconds, so a stream that has everything may look a second behind. */
+/**
+ * Says how much data a restore would lose. Times are whole seconds, so a complete backup may seem to be one second
+ * behind.
+ */
 function describeLoss(seconds = Infinity): string {
   if (seconds === Infinity) return 'would lose everything';
   return `would lose ${seconds <= 1 ? 'nothing' : formatAge(seconds)}`;
@@ -42,12 +45,15 @@ function describeAttention(sources: readonly Source[]): string {
   return bad === 0 ? '' : `${bad} of ${sources.length} ${bad === 1 ? 'needs' : 'need'} attention`;
 }
 
-/** What the results of the module `backup` say could be restored; undefined if its host could not be checked. */
+/**
+ * Finds the overview of restorable backups in the results of the module `backup`. Returns undefined if the backup host
+ * could not be checked.
+ */
 export function findOverview(results: readonly CheckResult[]): BackupOverview | undefined {
   return results.find(({ backups }) => backups !== undefined)?.backups;
 }
 
-/** When a source was last backed up, by the step that has checked the module `backup`. */
+/** Says when a source was last backed up. The step is the one that has checked the module `backup`. */
 export function describeLastBackup({ checks, isAbsent }: StepState, name: string): Text {
   if (isAbsent === true) return ['backups are not deployed yet'];
   const { newest, answer = 'unknown' } = findOverview(checks)?.sources.find((one) => one.name === name) ?? {};
@@ -55,14 +61,17 @@ export function describeLastBackup({ checks, isAbsent }: StepState, name: string
   return say`${at(newest.at)}${answer === 'pass' ? '' : ', needs attention'}`;
 }
 
-/** For the digest: "Backups: would lose 4 s · all restores tested". */
+/** Sums up the backups for the daily digest, such as "Backups: would lose 4 s · all restores tested". */
 export function summarizeBackups({ sources }: BackupOverview): string {
   const local = sources.filter(({ name }) => name !== OFF_SITE);
   const loss = describeLoss(Math.max(...local.map(({ lossSeconds = Infinity }) => lossSeconds)));
   return `Backups: ${describeAttention(sources) || `${loss} · all restores tested`}`;
 }
 
-/** Adds a line for each source to the module's usual `status`. If `subject` names one, its restorable times, too. */
+/**
+ * Adds a line for each backup source to the answer of `status backup`. If `subject` names a source, only that source is
+ * shown, with the times to which it can be restored.
+ */
 export function withBackups(status: Message, { sources, notBackedUp }: BackupOverview, subject: string): Message {
   const chosen = sources.find(({ name }) => name === subject);
   const attention = describeAttention(sources);

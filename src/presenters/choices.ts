@@ -3,11 +3,11 @@ import { toCommand, type Action } from './message/actions.ts';
 import type { Part } from './message/message.ts';
 import { command as typed, say } from './message/rich-text.ts';
 
-/** A button takes no longer command. */
+/** The length of the longest command that a button can carry. */
 export const VALUE_CHARS_MAX = 300;
 
 function actionFor(command: string): Action {
-  // Its form asks for the reason.
+  // A rejection needs a reason, so its button opens a form.
   const reject: Action = { id: 'reject', value: command.split(' ')[1] ?? '', label: 'Reject…' };
   return toCommand(reject) === command ? reject : { id: 'retry', value: command, label: 'Run it' };
 }

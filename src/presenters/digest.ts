@@ -15,7 +15,7 @@ import type { RunView } from './run/view.ts';
 
 export interface DigestFacts extends Omit<PlatformFacts, 'modules'> {
   modules: readonly (Pick<Module, 'name' | 'title' | 'checks'> & { hosts: readonly string[] })[];
-  /** With an open alert or a silence. */
+  /** The subjects that have an open alert or a silence. */
   subjects: readonly SubjectState[];
   /** The newest runs, newest first. */
   newest: readonly RunState[];
@@ -25,11 +25,11 @@ export interface DigestFacts extends Omit<PlatformFacts, 'modules'> {
   unreviewed: readonly RunView[];
   /** The `failover-<module>` checks of modules with a primary. */
   proofs: readonly CheckResult[];
-  /** Why nobody may be woken; empty when paging works. */
+  /** The reason why a page might not reach anybody. It is empty if paging works. */
   pagerWarning?: string;
 }
 
-/** The daily summary: what needs people, what is due soon, and what has changed. */
+/** The content of the daily digest. It says what needs people, what is due soon, and what has changed. */
 export interface Digest {
   platform: Platform;
   approvals: RunView[];
@@ -37,10 +37,10 @@ export interface Digest {
   unreviewed: RunView[];
   /** Open alerts that nobody has acknowledged or silenced. */
   alerts: SubjectState[];
-  /** "MariaDB: no failover in 90 days". */
+  /** Work that is due soon, such as "MariaDB: no failover in 90 days". */
   due: string[];
   changes: RunState[];
-  /** One line about them; none until the monitor has checked them. */
+  /** One line about the backups, or no line until the monitor has checked them. */
   backups: string[];
   pagerWarning?: string | undefined;
   updates?: CheckResult['updates'];
@@ -70,7 +70,7 @@ function describeBackups({ latestResults }: DigestFacts): string[] {
   return [overview === undefined ? 'Backups: status unknown' : summarizeBackups(overview)];
 }
 
-/** The digest, from stored results alone. */
+/** Builds the digest from stored results, without contacting any host. */
 export function buildDigest(facts: DigestFacts): Digest {
   const { now, subjects, newest, open, unreviewed } = facts;
   const isRecent = ({ endedAt = '' }: RunState) => Date.parse(now) - Date.parse(endedAt) < DAY_MS;
@@ -98,7 +98,10 @@ function updateParts({ updates }: Digest): Part[] {
   return [{ kind: 'row', text, action: { id: 'retry', value: 'plan update all', label: 'Plan update' } }];
 }
 
-/** The daily message. `formatLink`: the address of a run's or an alert's message; empty when there is none. */
+/**
+ * The daily message. `formatLink` returns the URL of the message of a run or an alert, or an empty string if there is
+ * no message.
+ */
 export function digestMessage(digest: Digest, formatLink: (id: string) => string): Message {
   const { platform, approvals, paused, unreviewed, alerts, due, changes, backups, pagerWarning } = digest;
   const needed: Text[] = [

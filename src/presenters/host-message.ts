@@ -45,7 +45,7 @@ function warnOfMemory({ memory }: Vitals): Text[] {
   return (memory?.percent ?? 0) > MEMORY_WARN_PERCENT ? [say`${mark(ANSWER_MARKS.warn)} Memory is almost used up`] : [];
 }
 
-/** Nothing if the host has a backup that was not checked. */
+/** The fact "Last backup". It is left out if the host is backed up, but the run has not checked the backups. */
 function listBackup(state: RunState): Fact[] {
   const label = 'Last backup';
   const source = state.plan.membership?.source;
@@ -54,7 +54,10 @@ function listBackup(state: RunState): Fact[] {
   return step === undefined ? [] : [{ label, value: describeLastBackup(step, source) }];
 }
 
-/** These facts between the host's roles and its backup, then the state of each module that it serves. */
+/**
+ * Lists the host's roles, then `facts`, then its last backup. A paragraph with the state of each of the host's modules
+ * follows.
+ */
 function describeHost(state: RunState, facts: readonly Fact[]): Part[] {
   const modules = listServed(state).flatMap(({ module, step }): Text[] => {
     const health = assessStatus(module, step);
@@ -67,7 +70,7 @@ function listUnhealthy(state: RunState): Served[] {
   return listServed(state).filter(({ step }) => !step.isAbsent && step.checks.some(({ answer }) => !isPassing(answer)));
 }
 
-/** The status of one of the host's modules, an unhealthy one if there is any. */
+/** The button that checks one of the host's modules. An unhealthy module is preferred. */
 function offerModule(state: RunState): Action[] {
   const [first] = [...listUnhealthy(state), ...listServed(state)];
   return first === undefined ? [] : [{ id: 'status', value: first.module.name, label: `Check ${first.module.title}` }];
@@ -75,7 +78,10 @@ function offerModule(state: RunState): Action[] {
 
 const canReboot = ({ plan }: RunState): boolean => plan.membership?.isOrchestrator !== true;
 
-/** A host that refuses the login has a `fix`; a reset only helps one that is silent. */
+/**
+ * The answer for a host that we can't log in to. A host that refuses the login has a `fix`. A reset is only offered for
+ * a host that doesn't respond at all.
+ */
 function unreachableMessage(state: RunState, { host, reason, fix }: HostState): Message {
   const title = [bold(withoutFullStop(reason))];
   if (findChecked(state, 'base')?.isUnenrolled === true) {
@@ -95,7 +101,7 @@ function unreachableMessage(state: RunState, { host, reason, fix }: HostState): 
   };
 }
 
-/** Unless every check of the host has failed to reach it, it is up. */
+/** Returns a failed attempt to reach the host. Returns undefined if any step has reached the host. */
 function findUnreachable({ plan, steps }: RunState): HostState | undefined {
   const tries = steps.flatMap(({ hosts }) => hosts).filter(({ host }) => host === plan.subject);
   if (tries.some(({ status }) => status === 'ok')) return undefined;
@@ -115,7 +121,10 @@ function describeVerdict(state: RunView): Pick<Message, 'mark' | 'title'> {
   };
 }
 
-/** What to do about a service that is down, else about pending updates, else the way to the host's logs. */
+/**
+ * The most useful buttons for a host. A service that is down comes first, then pending security updates, then the
+ * host's logs.
+ */
 function offerNext(host: string, services: readonly HostService[], { disk, securityUpdates = 0 }: Vitals): Action[] {
   const down = services.find((service) => isDown(service) && !service.isStale);
   if (down !== undefined) return serviceActions(toStopped(down));

@@ -8,10 +8,10 @@ import { causeOfAlert } from './alert-messages.ts';
 import { age } from './platform.ts';
 
 const PAGE_BYTES_MAX = 1000;
-/** Even at three bytes each, one alert fits in a page. */
+/** With this limit, one alert fits in a page even if each character takes three bytes. */
 const HEADLINE_CHARS_MAX = 200;
 
-/** The headline about a module omits the cause, which may quote a host's log. */
+/** A page leaves the platform, so its headline about a module omits the cause, which may quote a host's log. */
 function chooseHeadline(alert: Alert): string {
   const { mark, headline } = causeOfAlert(alert);
   const module = findModule(alert.subject);
@@ -29,7 +29,10 @@ function hideAddresses(text: string): string {
     .replace(/[\da-f:]+[\da-f]/gi, (word) => (isIP(word) === 0 ? word : '[address]'));
 }
 
-/** One page for all due alerts, for a service outside the platform. `link` leads to Slack, or is empty. */
+/**
+ * Formats one page for all due alerts, without secrets and addresses. `link` is the URL of the alert's message in
+ * Slack, or empty.
+ */
 export function formatPage(due: readonly { alert: Alert; link: string }[], nowMs: number, redact: Redact): string {
   const entries = due.map(({ alert, link }) => {
     const headline = safeText(hideAddresses(redactText(redact(chooseHeadline(alert)))).replace(/\s+/g, ' '));

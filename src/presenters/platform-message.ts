@@ -16,7 +16,7 @@ const NOT_ENROLLED: Message = {
   actions: [ENROLL_ALL],
 };
 
-/** "1 of 10 services needs attention". */
+/** The title of `status`, such as "1 of 10 services needs attention". */
 function platformVerdict({ modules }: Pick<Platform, 'modules'>): string {
   const number = modules.filter(needsAttention).length;
   if (number > 0)
@@ -26,7 +26,7 @@ function platformVerdict({ modules }: Pick<Platform, 'modules'>): string {
   return healthy === modules.length ? 'All services are healthy' : 'All deployed services are healthy';
 }
 
-/** "RabbitMQ is degraded: RabbitMQ is down on queue-02". */
+/** The line for modules that share a problem, such as "RabbitMQ is degraded: RabbitMQ is down on queue-02". */
 function attentionLine({ state, cause, modules }: ReturnType<typeof groupModules>[number]): Text {
   const names = titles(modules);
   const are = modules.length > 1 || modules[0]?.isPlural === true ? 'are' : 'is';
@@ -34,7 +34,7 @@ function attentionLine({ state, cause, modules }: ReturnType<typeof groupModules
   return say`${mark(state)} ${withCause(verdict, cause)}`;
 }
 
-/** With a button when it is about one module. */
+/** Shows a group of modules that need attention. A group of only one module gets a button that checks the module. */
 function attentionPart(group: ReturnType<typeof groupModules>[number]): Part {
   const [first, second] = group.modules;
   const text = attentionLine(group);
@@ -42,7 +42,7 @@ function attentionPart(group: ReturnType<typeof groupModules>[number]): Part {
   return { kind: 'row', text, action: { id: 'status', value: first.module, label: 'Show' } };
 }
 
-/** The answer to `status` without a module: what needs attention and why, then the rest. */
+/** The answer to `status` without a module. The modules that need attention come first, each with its cause. */
 export function platformMessage(platform: Platform): Message {
   if (platform.isUnenrolled === true) return NOT_ENROLLED;
   const groups = groupModules(platform);

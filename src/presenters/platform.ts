@@ -6,7 +6,7 @@ import { assessHealth, onlyLacksDeploy, STATES, type ModuleState } from './run/h
 export interface PlatformFacts {
   /** ISO 8601, UTC. */
   now: string;
-  /** `hosts`: names of the hosts that its checks cover. */
+  /** The modules to show. `hosts` has the names of the hosts that a module's checks cover. */
   modules: readonly (Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'partOf'> & {
     hosts: readonly string[];
   })[];
@@ -19,22 +19,24 @@ export interface ModuleStatus {
   title: string;
   isPlural?: true | undefined;
   state: ModuleState;
-  /** What is wrong, or why it is unknown or not deployed; empty when neither. */
+  /** What is wrong, or why the module is unknown or not deployed. It is empty if there is nothing to explain. */
   cause: string;
-  /** When it was checked, ISO 8601, UTC; empty: never. */
+  /** When the module was checked, in ISO 8601 and UTC. It is empty if the module was never checked. */
   checkedAt: string;
 }
 
-/** The state of the platform by the monitor's latest results. */
+/** The state of the platform, according to the monitor's latest results. */
 export interface Platform {
   /** The time of this state, ISO 8601, UTC. */
   at: string;
-  /** The most urgent first. */
+  /** The modules, with the most urgent state first. */
   modules: ModuleStatus[];
   hosts: { reachable: number; all: number };
-  /** None of the checked hosts is enrolled; left out otherwise. */
+  /** True if none of the checked hosts is enrolled. */
   isUnenrolled?: true;
-  /** The time of the oldest result that still counts, ISO 8601, UTC; empty: there is none. */
+  /**
+   * The time of the oldest result that is still current, in ISO 8601 and UTC. It is empty if there is no such result.
+   */
   checkedAt: string;
 }
 
@@ -66,7 +68,10 @@ function assessModule(
   return unknown(`${state} when ${when}${cause === '' ? '' : ` (${cause})`}`);
 }
 
-/** A module's state, or that of a monitored part of it if that is as bad or worse. */
+/**
+ * Assesses a module together with its monitored parts. If a part is degraded, or unknown while the module is fine, the
+ * part's state is returned.
+ */
 function assessWithParts(
   whole: PlatformFacts['modules'][number],
   facts: PlatformFacts,
@@ -89,14 +94,17 @@ function countHosts({ modules }: PlatformFacts, current: readonly LatestResults[
   return { reachable: [...reached.values()].filter(Boolean).length, all: reached.size };
 }
 
-/** Whether results show that SSH works. Modules are checked at different times, so others may not know it yet. */
+/**
+ * True if a module's results prove that SSH works. Modules are checked at different times, so the results of other
+ * modules may still say that no host is enrolled.
+ */
 function hasReachedHost({ isUnenrolled, isAbsent, results }: LatestResults): boolean {
   // A warning doesn't prove that a host responded, because `cluster-ports` also warns when it gets no answer.
   const hasAnswer = results.some(({ answer }) => answer === 'pass' || answer === 'fail');
   return isUnenrolled !== true && (isAbsent === true || hasAnswer);
 }
 
-/** The platform's state, from these facts alone. */
+/** Derives the platform's state from stored results, without contacting any host. */
 export function summarizePlatform(facts: PlatformFacts): Platform {
   const { now, modules, latestResults, monitored } = facts;
   const current = latestResults
@@ -153,7 +161,10 @@ function isOld({ at }: Pick<LatestResults, 'at'>, { everyMs }: Pick<Monitored, '
   return !(Math.abs(Date.parse(now) - Date.parse(at)) <= OLD_AFTER_INTERVALS * everyMs);
 }
 
-/** How long ago in the largest unit that fits: "3 h", "2 days"; "?" when a time can't be read. */
+/**
+ * Formats the time between two ISO 8601 times in the largest unit that fits, such as "3 h" or "2 days". Returns "?" if
+ * a time is invalid.
+ */
 export function age(from: string, to: string): string {
   const seconds = Math.max(0, Math.round((Date.parse(to) - Date.parse(from)) / 1000));
   if (Number.isNaN(seconds)) return '?';

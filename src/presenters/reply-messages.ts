@@ -68,7 +68,7 @@ const STATUS: Readonly<Record<RunState['status'], string>> = {
   ended: 'done',
 };
 
-/** A run on a line of a list. */
+/** Formats a run as a row of a table. */
 function runRow(state: RunState): Text[] {
   const { runId, command: text, person: who, requestedAt, status, ending } = state;
   const result = ending === undefined || ending.ending === 'ok' ? STATUS[status] : ending.ending;
@@ -157,7 +157,7 @@ function secretMessage({ uri, secret }: Of<'totp-enroll'>): Message {
   };
 }
 
-/** A run that has started. Its own messages follow, so only what is special about it is worth a word. */
+/** Confirms that a run has started. The run's own messages follow, so this message only adds warnings. */
 function startedMessage({ state, duplicate, warnings = [] }: Of<'started'>): Message {
   const did = state.proposal === undefined ? 'Started' : duplicate ? 'Already proposed' : 'Proposed';
   return { title: say`${did} ${state.command} (${code(state.runId)})`, lines: warnings.map(quoted) };
@@ -246,7 +246,8 @@ export function replyMessage(reply: Reply, viewRun: (state: RunState) => RunView
 }
 
 /**
- * What went wrong, why, and one next action. `command` is offered again if it may work later.
+ * Shows an error with its cause and one next action. If the error may be temporary, a button offers to run `command`
+ * again.
  */
 export function errorMessage(error: unknown, command = ''): Message {
   if (!(error instanceof KeybuzzError)) return { mark: 'failed', title: quoted(explainError(error)) };

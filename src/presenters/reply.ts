@@ -13,47 +13,50 @@ import type { Platform } from './platform.ts';
 export interface UsageLine {
   usage: string;
   summary: string;
-  /** The heading that it has in a long list. */
+  /** The heading below which the line appears in a long list. */
   section?: string;
 }
 
 /** What would happen to a command, and why. */
 export interface AccessDecision {
-  /** `approval`: it would start, and change nothing until others have approved its plan. */
+  /** `approval` means that the run would start, but would change nothing until others have approved its plan. */
   decision: 'allowed' | 'approval' | 'refused';
   sentence: string;
-  /** What the person can do about a refusal; empty otherwise. */
+  /** What the person can do about a refusal. It is empty if the command would not be refused. */
   fix: string;
-  /** Code of the refusal; empty otherwise. */
+  /** The error code of a refusal. It is empty if the command would not be refused. */
   code: string;
 }
 
 /**
- * The result of a command as data: the bot and the terminal render it, `--json` prints it. Refusals and errors are
- * thrown as KeybuzzError instead.
+ * The result of a command as data. The bot and the terminal render it, and `--json` prints it. Refusals and errors are
+ * not replies, but are thrown as KeybuzzError.
  */
 export type Reply =
   | { kind: 'help'; title: string; lines: UsageLine[]; notes: string[] }
-  /** What somebody may do at all. */
+  /** A person's roles, and the commands that the person may use. */
   | { kind: 'access'; person: Person; mapped: boolean; roles: string[]; may: UsageLine[] }
   | { kind: 'inventory'; title: string; hosts: Host[]; unmanaged?: string[] }
   | { kind: 'runs'; runs: RunState[] }
-  /** `checklist`: the results of a `validate` run so far; left out for other runs. */
+  /** One run with its log. Only a run of `validate` has a `checklist`, which holds the results so far. */
   | { kind: 'run'; state: RunState; events: RunEvent[]; checklist?: Checklist }
-  /** Every lock that is held or waited for, by name. `changeFreeze`: why changes are frozen; left out: they aren't. */
+  /** All locks that are held or waited for, sorted by name. During a change freeze, `changeFreeze` gives its reason. */
   | { kind: 'locks'; locks: LockInfo[]; changeFreeze?: string }
   | { kind: 'locked'; lock: LockInfo }
   | { kind: 'unlocked'; lock: string }
-  /** Open alerts and silences, the oldest first; `asked`: when each module was last checked, empty: never. */
+  /**
+   * The open alerts and silences, oldest first. `asked` says when each module was last checked, and has an empty time
+   * for a module that was never checked.
+   */
   | { kind: 'alerts'; subjects: SubjectState[]; asked: { module: string; at: string }[] }
   | { kind: 'alert'; did: 'ack' | 'silence' | 'unsilence' | 'test'; subject: SubjectState; warning?: string }
   /** The state of the modules that the person may see. */
   | { kind: 'platform'; platform: Platform }
   | { kind: 'logs'; state: RunState; step: string; host: string; text: string }
   /**
-   * A run was started; its report goes to the channel. `duplicate`: this interaction had already started it.
-   * `warnings`: sentences about problems to expect; left out when there are none.
-   * `isOutputHidden`: the person may not read what the run's scripts print, neither now nor while they follow it.
+   * A run has started. `duplicate` is true if the same click or command had already started the run. `warnings` are
+   * sentences about problems to expect. `isOutputHidden` is true if the person may not read the output of the run's
+   * scripts.
    */
   | {
       kind: 'started';
@@ -71,18 +74,21 @@ export type Reply =
       decision: 'approved' | 'rejected' | 'cancelled' | 'resumed' | 'abandoned' | 'reviewed';
       isOutputHidden?: true;
     }
-  /** The freeze in force: perhaps an earlier one by somebody else. */
+  /** The change freeze that is in force. Somebody else may have started it earlier. */
   | { kind: 'frozen'; freeze: Freeze }
-  /** `paused`: ids of runs that wait for somebody to resume them. */
+  /** The change freeze has ended. `paused` has the IDs of the runs that wait for somebody to resume them. */
   | { kind: 'unfrozen'; paused: string[] }
-  /** Decisions, newest first; `more`: how many follow. */
+  /** People's decisions, newest first. `more` is the number of further entries that are not shown. */
   | { kind: 'audit'; since: string; entries: AuditEntry[]; more: number }
-  /** One event per line, as JSON. `isCut`: there are more than fit into one export. */
+  /** Each line is one event as JSON. `isCut` is true if there are more events than one export can hold. */
   | { kind: 'audit-export'; title: string; since: string; lines: string[]; isCut: boolean }
   | { kind: 'audit-verified'; verified: Verified }
-  /** A new secret for the person's app, shown only to them; it is valid once confirmed. */
+  /**
+   * A new secret for the person's authenticator app. Only that person sees it, and it becomes valid when the person
+   * confirms a code.
+   */
   | { kind: 'totp-enroll'; person: Person; uri: string; secret: string }
-  /** `person`: whose codes are valid now, or were reset. */
+  /** The one-time codes of `person` were confirmed or reset. */
   | { kind: 'totp'; did: 'confirm' | 'forget'; person: Person }
   /** The terminal that showed the code now knows the person's Slack ID. */
   | { kind: 'hello' }

@@ -16,17 +16,17 @@ import { paragraph, smallPrint, type Message, type Part } from './message/messag
 import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
 import { groupBy } from './run/changes.ts';
 
-/** Most services to name for a host in the overview. */
+/** The overview names at most this many services of a host. */
 const NAMED_MAX = 8;
 
-/** What to do about a container or unit that is down. */
+/** The buttons for a container or systemd unit that is down. A restart is only offered if it is not dangerous. */
 export function serviceActions({ host, service, danger }: StoppedService): Action[] {
   const value = `${host} ${service}`;
   const log: Action = { id: 'logs', value, label: 'Show log' };
   return danger === undefined ? [log, { id: 'restart', value, label: 'Plan restart' }] : [log];
 }
 
-/** What to do about the first of these services that a restart wouldn't help. */
+/** Advises on the first of these services that a restart would not fix. */
 export function serviceAdvice(services: readonly HostService[]): Text[] {
   return services
     .flatMap((service) => adviseOnService(service) ?? [])
@@ -58,7 +58,7 @@ export function listRunning(services: readonly HostService[]): string {
   return andMore(names.slice(0, NAMED_MAX).join(', '), names.length - NAMED_MAX) || 'only system services';
 }
 
-/** Hosts that run the same services share a line. */
+/** Lists the running services of all hosts. Hosts that run the same services share a line. */
 function overview(byHost: Readonly<Record<string, HostService[]>>): Part[] {
   const groups = groupBy(Object.keys(byHost), (host) => listRunning(byHost[host] ?? []));
   return paragraph(...[...groups].map(([text, hosts]) => say`${bold(hosts.join(', '))}: ${text}`));
@@ -71,7 +71,10 @@ function unknownLines(hosts: readonly HostState[]): Text[] {
   return [say`${mark('unknown')} Not checked: ${names}. ${quoted(`${first.reason} ${first.fix}`.trim())}`];
 }
 
-/** The answer to `services`: what is down, then the details of one host or an overview of all. */
+/**
+ * The answer to `services`. The services that are down come first. The details of one host or an overview of all hosts
+ * follow.
+ */
 export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'hosts'>): Message {
   const byHost = checks[0]?.services ?? {};
   const all = Object.values(byHost).flat();

@@ -14,7 +14,7 @@ import { remedyActions } from './run/remedy-actions.ts';
 
 type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'operations' | 'adoption'>;
 
-/** "2 of 3 in sync". */
+/** Formats a check's value as a fact, such as "2 of 3 in sync". */
 function factValue({ value, count: counted }: CheckResult, counts = ''): string {
   const text = counted === undefined ? value : `${counted.ok} of ${counted.of}`;
   return counts === '' ? text : `${text} ${counts}`;
@@ -27,20 +27,23 @@ function listFacts({ facts }: ServiceSummary, results: readonly CheckResult[]): 
   });
 }
 
-/** "Reads and writes work. If one more node fails, writes stop." */
+/** Says what a module's state means for users, such as "Reads and writes work. If one more node fails, writes stop." */
 export function consequence({ service }: Pick<Module, 'service'>, { state, isNodeDown }: Health): string {
   if (service === undefined) return '';
   if (state === 'down') return `${service.outage}.`;
   return state === 'degraded' && isNodeDown ? `${service.works}. ${service.atRisk}.` : '';
 }
 
-/** "Redis is degraded: …"; a cause that begins with the verdict says it all: "Redis is down on redis-01". */
+/**
+ * Joins a verdict and its cause. If the cause begins with the verdict, as "Redis is down on redis-01" does, only the
+ * cause is shown.
+ */
 export function withCause(verdict: string, cause: string): Text {
   if (cause.startsWith(verdict)) return [bold(cause)];
   return say`${bold(verdict)}${cause === '' ? '' : `: ${cause}`}`;
 }
 
-/** "Redis is degraded: Redis is not running on redis-01". */
+/** The title for a module's state, such as "Redis is degraded: Redis is not running on redis-01". */
 export function stateTitle({ title, isPlural }: Pick<Module, 'title' | 'isPlural'>, { state, cause }: Health): Text {
   const are = isPlural === true ? 'are' : 'is';
   switch (state) {
@@ -89,7 +92,10 @@ export interface StatusRun extends Pick<StepState, 'checks' | 'hosts' | 'isAbsen
   runId: string;
 }
 
-/** Hosts that KeyBuzz has never deployed lack its settings, which is no fault. */
+/**
+ * The answer for hosts that KeyBuzz has never deployed. Such hosts can't have our settings, so they are not called
+ * degraded.
+ */
 function unmanagedMessage(module: Shown, run: StatusRun): Message {
   const failed = run.checks.filter(({ answer }) => !isPassing(answer));
   return {
@@ -102,7 +108,10 @@ function unmanagedMessage(module: Shown, run: StatusRun): Message {
 
 const WARNINGS_SHOWN = 3;
 
-/** What may become a failure. Settings and upkeep warn for months, so they are left to the list of checks and the digest. */
+/**
+ * Lists the warnings that may soon become failures. Warnings about settings and upkeep can last for months, so only the
+ * list of all checks and the digest show them.
+ */
 function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[] {
   const acute = checks.filter(({ isSetting, upkeep }) => !isSetting && !upkeep).map(({ id }) => id);
   return results
@@ -111,7 +120,10 @@ function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[
     .map(({ text, fix }) => say`${mark(ANSWER_MARKS.warn)} ${quoted(fix === undefined ? text : `${text}. ${fix}`)}`);
 }
 
-/** What is misconfigured, as in "3 settings are unsafe", with the fixes for an adopted module. Empty if anything else fails. */
+/**
+ * Lists the wrong settings behind a title such as "3 settings are unsafe". An adopted module also gets the manual
+ * fixes. The list is empty if anything other than settings fails.
+ */
 function listMisconfigured({ checks }: Shown, { checks: results, management }: StatusRun): string[] {
   const failed = results.filter(({ answer }) => !isPassing(answer));
   const findSpec = ({ check }: CheckResult) => checks.find(({ id }) => id === check);
@@ -120,7 +132,7 @@ function listMisconfigured({ checks }: Shown, { checks: results, management }: S
       ? findSpec(result)?.manualFix
       : undefined;
   if (!failed.every((result) => findSpec(result)?.isSetting ?? findFix(result) !== undefined)) return [];
-  // The title names a single one.
+  // A single wrong setting is already named in the title.
   return failed.flatMap((result) => [...(failed.length > 1 ? listFindings(result.text) : []), findFix(result) ?? '']);
 }
 
@@ -129,7 +141,7 @@ export function isUnreachable({ status, fix }: HostState): boolean {
   return status === 'unknown' || fix !== '';
 }
 
-/** A module's state by what a step has found. */
+/** Derives a module's state from the results of one step. */
 export function assessStatus(module: Shown, { checks, hosts, isAbsent }: Omit<StatusRun, 'runId'>): Health {
   if (isAbsent === true) return { state: 'not-deployed', cause: '', isNodeDown: false };
   return assessHealth(module, { results: checks, unreachable: hosts.filter(isUnreachable) });
@@ -149,7 +161,7 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
   const actions = nextActions(module, state, run);
   const title = stateTitle(module, health);
   if (state === 'healthy') {
-    // "2 of 2 replicas in sync", not "replicas 2 of 2 in sync".
+    // The label moves behind the count, so that the title says "2 of 2 replicas in sync".
     const summary = facts.slice(0, 2).map(({ label, value }): Text => {
       return [`${label.toLowerCase()} ${plainText(value)}`.replace(/^(.+) (\d+ of \d+) /, '$2 $1 ')];
     });
@@ -171,13 +183,16 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
     mark: state,
     title,
     actions,
-    // A failure must not hide a warning, such as that of a slot which the next failover would lose.
+    // A failure must not hide a warning, for example about a replication slot that the next failover would lose.
     lines: [...lines.filter((line) => line !== '').map(quoted), ...(isAbsent ? [] : warningLines(module, checks))],
     parts: facts.length === 0 || state === 'unknown' ? [] : [{ kind: 'facts', facts }],
   };
 }
 
-/** A line for each check, failed ones first. A service that is down is reason enough, and named elsewhere. */
+/**
+ * Returns a line for each check, with failed checks first. If a check fails because a service is down, its line gives
+ * no reason, because the message names that service elsewhere.
+ */
 export function checkLines(checks: readonly CheckSpec[], results: readonly CheckResult[]): Text[] {
   const order: readonly CheckStatus[] = ['fail', 'unknown', 'warn', 'pass'];
   const sorted = order.flatMap((answer) => results.filter((one) => one.answer === answer));
@@ -187,7 +202,7 @@ export function checkLines(checks: readonly CheckSpec[], results: readonly Check
   });
 }
 
-/** All checks of a module. */
+/** Shows the result of every check of a module. */
 export function checksMessage(module: Shown, results: readonly CheckResult[]): Message {
   const { title, checks } = module;
   const { cause, isNodeDown } = assessHealth(module, { results, unreachable: [] });

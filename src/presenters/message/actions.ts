@@ -1,15 +1,15 @@
 const firstWord = (value: string): string => value.split(' ', 1).join('');
 
 /**
- * What each button stands for: the command that a person could have typed. `value` is all that the button carries. No
- * button is authority: its command is authorised when it runs.
+ * Maps each button to the command that a person could have typed instead. A button only carries `value`. It grants no
+ * rights, because its command is authorised when it runs.
  */
 const COMMANDS = {
   /** `value` is the run and its approval, so that a click on an old message can't approve a newer plan. */
   approve: (value: string) => `approve ${value}`,
-  /** Like `approve`, for what can lose data: its form wants the name of the module. */
+  /** Approves a run through a form, which can ask for a one-time code or for the name of what can lose data. */
   confirm: (value: string) => `approve ${value}`,
-  /** Who may approve a run. */
+  /** Shows who may approve a run. */
   who: (value: string) => `runs ${value}`,
   reject: (value: string) => `reject ${firstWord(value)} <reason>`,
   cancel: (value: string) => `cancel ${value}`,
@@ -27,7 +27,7 @@ const COMMANDS = {
   alert_deploy: (value: string) => `deploy ${value}`,
   /** `value` is the alert and a time. */
   silence: (value: string) => `silence ${value}`,
-  /** Asks until when in a form. */
+  /** Opens a form that asks for the end of the silence. */
   silence_until: (value: string) => `silence ${value} <time>`,
   unsilence: (value: string) => `unsilence ${value}`,
   /** `value` is the whole command. */
@@ -51,7 +51,7 @@ export interface Action {
   label: string;
   style?: 'primary' | 'danger';
   confirm?: Confirmation;
-  /** Belongs in the menu behind the buttons. */
+  /** True if the action belongs in the overflow menu, and gets no button of its own. */
   isMinor?: true;
   /** What a terminal shows instead of the label and its command: "Fix: keybuzz plan redis". */
   typed?: string;

@@ -16,34 +16,34 @@ export interface Table {
 
 export type Part =
   | { kind: 'lines'; lines: readonly Text[] }
-  /** A line with something to do about it. */
+  /** A line with its own button. */
   | { kind: 'row'; text: Text; action: Action }
   | { kind: 'facts'; facts: readonly Fact[] }
   | Table
-  /** Output of a program; of long output the end is shown, or the start. */
+  /** The output of a program. If the output is too long, `keep` says which end of it is shown. */
   | { kind: 'output'; text: string; keep: 'start' | 'end' }
   /** Small print. */
   | { kind: 'note'; text: Text };
 
 /**
- * What people read, in Slack or a terminal. The first line is the verdict: state, cause, one next action. Long lists are
- * cut where it is shown, with the number that is missing.
+ * A message that people read in Slack or in a terminal. It begins with the state, the cause and one next action. Slack
+ * and the terminal cut long lists themselves, and say how many items are missing.
  */
 export interface Message {
   mark?: Mark;
   title: Text;
-  /** Whom it addresses: Slack mentions them behind the title, a terminal leaves it out. */
+  /** The people whom the message addresses. Slack mentions them after the title, and a terminal doesn't show them. */
   to?: Text;
-  /** For notifications and screen readers; left out: the title. */
+  /** The text for notifications and screen readers. It defaults to the title. */
   notification?: Text;
   /** More lines of the first paragraph. */
   lines?: readonly Text[];
   parts?: readonly Part[];
-  /** The most useful first. */
+  /** The buttons, with the most useful button first. */
   actions?: readonly Action[];
 }
 
-/** A paragraph; nothing without lines. */
+/** Makes a paragraph of the lines that are not empty. Returns no part if all lines are empty. */
 export function paragraph(...lines: readonly Text[]): Part[] {
   const filled = lines.filter((line) => line.length > 0);
   return filled.length === 0 ? [] : [{ kind: 'lines', lines: filled }];

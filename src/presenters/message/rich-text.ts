@@ -1,6 +1,6 @@
 import type { Person } from '../../jobs/run/events.ts';
 
-/** What a message is about at a glance. The words always say the same. */
+/** A symbol that shows a state at a glance. The words beside a mark always name the state, too. */
 export type Mark =
   | 'healthy'
   | 'degraded'
@@ -15,12 +15,12 @@ export type Mark =
   | 'seen'
   | 'silent';
 
-/** A part of a text that Slack and a terminal show in their own way. In a string nothing is markup. */
+/** A part of a line, which Slack and a terminal each show in their own way. A plain string is never read as markup. */
 export type Part =
   | string
   | { kind: 'bold'; text: Text }
   | { kind: 'code'; text: string }
-  /** A sign such as a green tick; the words beside it say the same. */
+  /** A symbol such as a green tick. */
   | { kind: 'mark'; mark: Mark }
   | { kind: 'person'; person: Person }
   /** A Slack user group, by its id. */
@@ -41,7 +41,7 @@ type Value = Part | Text | number;
 
 const isText = (value: Value): value is Text => Array.isArray(value);
 
-/** A line with values of any kind: say`Deployed ${bold('redis')} at ${time(iso)}`. */
+/** Builds a line from a template, as in say`Deployed ${bold('redis')} at ${time(iso)}`. */
 export function say(strings: TemplateStringsArray, ...values: Value[]): Text {
   return strings.flatMap((string, index): Part[] => {
     const value = values[index];
@@ -56,7 +56,7 @@ export const bold = (text: string | Text): Part => ({ kind: 'bold', text: typeof
 export const mark = (which: Mark): Part => ({ kind: 'mark', mark: which });
 export const code = (text: string): Part => ({ kind: 'code', text });
 export const person = (whom: Person): Part => ({ kind: 'person', person: whom });
-/** Whom a message for a requester mentions: the person, never their assistant. */
+/** Mentions the requester of a run. If an assistant has proposed the run, its owner is mentioned. */
 export const addressee = (whom: Person): Text => [person({ ...whom, isAssistant: false })];
 export const time = (iso: string): Part => ({ kind: 'time', iso });
 /** A link, or only its text when there is no address. */
@@ -64,17 +64,17 @@ export const link = (url: string, text: string): Part => (url === '' ? text : { 
 
 export const command = (text: string): Part => ({ kind: 'command', text });
 
-/** A sentence from elsewhere, in which backquotes mark names and commands. */
+/** Converts a plain sentence into a line. The parts between backquotes are shown as code. */
 export function quoted(sentence: string): Text {
   return sentence.split('`').flatMap((part, index) => (part === '' ? [] : [index % 2 === 1 ? code(part) : part]));
 }
 
-/** Texts with a separator between them; empty ones are left out. */
+/** Joins texts with a separator. Empty texts are left out. */
 export function join(texts: readonly Text[], separator: string): Text {
   return texts.filter((text) => text.length > 0).flatMap((text, index) => (index === 0 ? text : [separator, ...text]));
 }
 
-/** The same without markup, for notifications and logs; a time becomes its ISO form. */
+/** Converts a line into a string without markup, for notifications and logs. Times are written in ISO 8601. */
 export function plainText(text: Text): string {
   return text
     .map((part) => {

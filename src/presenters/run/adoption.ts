@@ -17,7 +17,7 @@ function listAdopted(state: RunState): string[] {
   return mainSteps(state).flatMap(({ step }) => (step.kind === 'adopt' ? step.module : []));
 }
 
-/** A module's findings, each followed by its fix. */
+/** Lists what the checks have found wrong with a module. Each finding is followed by its fix. */
 function listProblems({ plan, steps }: RunState, module: Module): string[] {
   const results = newestChecks(steps.filter(({ id }) => moduleOfStep(plan, id) === module.name));
   return groupChecks(results.filter(({ answer }) => !isPassing(answer))).flatMap(({ text, checks }) => [
@@ -26,14 +26,14 @@ function listProblems({ plan, steps }: RunState, module: Module): string[] {
   ]);
 }
 
-/** What is wrong with the services that a run adopts. */
+/** The section of the plan that lists the faults of the modules which the run will adopt. */
 function adoptionFindings(state: RunState): Part[] {
   const modules = listAdopted(state).flatMap((name) => findModule(name) ?? []);
   const lines = modules.flatMap((module) => listProblems(state, module)).map(quoted);
   return lines.length === 0 ? [] : paragraph([bold('What is wrong'), " · adopting doesn't fix it"], ...lines);
 }
 
-/** Says what the changes of an adoption are, since "22 changes" reads like a deploy. */
+/** Explains that an adoption changes no service. Without this sentence, "22 changes" would read like a deploy. */
 function adoptionScope({ plan }: RunState): Part[] {
   if (!plan.steps.some((step) => step.kind === 'adopt' && !step.isUndo)) return [];
   return paragraph(['KeyBuzz only records what it has found. No service is changed or restarted.']);
@@ -61,7 +61,10 @@ function adoptionFacts(state: RunState): Fact[] {
   return adoptsAll(state) ? [{ label: 'Modules', value: [splitModules(state).remaining.join(', ')] }] : [];
 }
 
-/** How far an `adopt all` has come. Undefined before its first change, and for a single module. */
+/**
+ * Says which modules `adopt all` has adopted so far. Returns undefined before the first change, and for an adoption of
+ * a single module.
+ */
 function describeAdoptionProgress(state: RunState): string | undefined {
   if (!adoptsAll(state) || !hasTouched(state)) return undefined;
   const { adopted, remaining } = splitModules(state);
@@ -82,7 +85,7 @@ function adviseAfterAdoption({ plan, steps }: RunState, module: string): Text[] 
   return [say`Some checks${module === plan.module ? '' : ` of ${module}`} fail. ${next}`];
 }
 
-/** How a successful `adopt` ended, and what to do next. */
+/** The result of a successful `adopt`, with advice for each module that has failed checks. */
 function adoptionResult(state: RunView): Message {
   const modules = listAdopted(state);
   const { done } = state.presenter.words(modules.join(', '));

@@ -20,8 +20,8 @@ function describeBackups({ steps }: RunState): Text[] {
 }
 
 /**
- * The result of a run that has taken, tested or restored backups. A run that did nothing else is shown as failed if a backup is
- * bad.
+ * The result of a run that has taken, tested or restored backups. If the run only takes or tests backups, a bad backup
+ * makes the message say that the run has failed.
  */
 export function backupResult(state: RunView): Message {
   const lines = describeBackups(state);

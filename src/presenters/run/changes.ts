@@ -4,7 +4,7 @@ import { isUnreplicated } from '../../jobs/run/preview.ts';
 import { BOT_ITSELF } from '../../modules/contract/plan.ts';
 import { code, join, say, type Text } from '../message/rich-text.ts';
 
-/** Values by key; keys in the order of their first value. */
+/** Groups values by a key. The keys are in the order in which they first appear. */
 export function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const value of values) {
@@ -19,7 +19,7 @@ export function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Ma
 /** Kinds of changes that are not made to a host. */
 const HOSTLESS = ['dns', 'app', 'commit'];
 
-/** "32 changes on 5 hosts", or "No changes". */
+/** Counts changes and their hosts, such as "32 changes on 5 hosts" or "No changes". */
 export function changeCount(changes: readonly Change[]): string {
   const hosts = new Set(
     changes.filter(({ host, kind }) => host !== BOT_ITSELF && !HOSTLESS.includes(kind)).map(({ host }) => host),
@@ -29,7 +29,10 @@ export function changeCount(changes: readonly Change[]): string {
   return hosts.size === 0 ? number : `${number} on ${count(hosts.size, 'host')}`;
 }
 
-/** What changes of a kind do, by the first word of their detail; '' is for any other detail. */
+/**
+ * The English verb for a change, by the kind of the change and the first word of its detail. The key '' matches any
+ * other word.
+ */
 const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   package: { '': 'Install' },
   update: { '': 'Update' },
@@ -62,7 +65,7 @@ function chooseVerb({ kind, detail }: Change): string | undefined {
   return verbs?.[first] ?? verbs?.[''];
 }
 
-/** More names are only counted. */
+/** A line shows this many names, and counts the rest. */
 const NAMED_MAX = 6;
 
 function listed(names: readonly string[]): Text {
@@ -70,7 +73,7 @@ function listed(names: readonly string[]): Text {
   return join([...shown, ...(names.length > NAMED_MAX ? [[`${names.length - NAMED_MAX} more`]] : [])], ', ');
 }
 
-/** Files by their directory: "Write `redis.conf`, `sentinel.conf` in `/etc/redis`". */
+/** Returns a line for each directory, such as "Write `redis.conf`, `sentinel.conf` in `/etc/redis`". */
 function fileLines(verb: string, paths: readonly string[]): Text[] {
   const byDirectory = groupBy(paths, (path) => path.slice(0, path.lastIndexOf('/')) || '/');
   return [...byDirectory].map(([directory, files]) =>
@@ -80,10 +83,10 @@ function fileLines(verb: string, paths: readonly string[]): Text[] {
   );
 }
 
-/** More versions are only counted: the attached file has all. */
+/** A message shows this many version changes, and counts the rest. The attached file lists all of them. */
 const VERSIONS_MAX = 12;
 
-/** Packages by their versions: "`redis-server`, `redis-tools`: 8.0.2-3 to 8.0.2-4". */
+/** Returns a line for each version change, such as "`redis-server`, `redis-tools`: 8.0.2-3 to 8.0.2-4". */
 export function listUpdates(changes: readonly Change[]): Text[] {
   const versions = [...groupBy(changes, ({ detail }) => detail)];
   const names = (some: readonly Change[]) => [...new Set(some.map(({ target }) => target))];
@@ -94,10 +97,13 @@ export function listUpdates(changes: readonly Change[]): Text[] {
   ];
 }
 
-/** A change of the host itself doesn't name it, so that hosts with the same changes form one group. */
+/**
+ * True if the target of a change is the host itself, as in a reboot. Such a target is ignored when hosts are compared,
+ * so that they can share a group.
+ */
 const isOfHost = ({ host, target }: Change) => host === target;
 
-/** One host's changes, a line for each verb, in the order in which they are made. */
+/** Describes the changes of one host, with a line for each verb. The lines are in the order of the changes. */
 function linesOfHost(changes: readonly Change[], isShared: boolean): Text[] {
   const byVerb = groupBy(changes, (change) => chooseVerb(change) ?? `${change.kind} ${change.target}`);
   return [...byVerb].flatMap(([verb, those]): Text[] => {
@@ -115,16 +121,17 @@ function linesOfHost(changes: readonly Change[], isShared: boolean): Text[] {
 /** Hosts that get the same changes. */
 export interface ChangeGroup {
   hosts: string[];
-  /** Per host. */
+  /** The number of changes that each of the hosts gets. */
   changes: number;
   lines: Text[];
 }
 
-/** The changes of a plan, with hosts that get the same ones in one group, in the order of the plan. */
+/** Groups the hosts of a plan that get the same changes. The groups are in the order of the plan. */
 export function groupChanges(changes: readonly Change[]): ChangeGroup[] {
   const byHost = groupBy(changes, ({ host }) => host);
   const alike = groupBy(byHost, ([, those]) =>
-    // Without the details of what has a verb: the content of a file differs with the host's address.
+    // A change that has a verb is compared without its detail, because the checksum of a file differs from host to
+    // host.
     JSON.stringify(
       those.map((change) => [
         change.kind,

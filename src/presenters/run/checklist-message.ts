@@ -3,7 +3,7 @@ import { blockedSentence, NOT_DEPLOYED, type Checklist } from './checklist.ts';
 import { paragraph, type Message } from '../message/message.ts';
 import { bold, mark, say, type Mark, type Text } from '../message/rich-text.ts';
 
-/** The sign of a check's result. */
+/** The mark, such as a green tick, that stands for each status of a check. */
 export const ANSWER_MARKS: Readonly<Record<CheckStatus, Mark>> = {
   fail: 'failed',
   unknown: 'unknown',
@@ -11,7 +11,7 @@ export const ANSWER_MARKS: Readonly<Record<CheckStatus, Mark>> = {
   pass: 'healthy',
 };
 
-/** The platform's checklist, section by section. */
+/** Shows the platform's checklist, with a paragraph for each section. */
 export function checklistMessage(checklist: Checklist): Message {
   const { lines, passing, isComplete } = checklist;
   const sections = [...new Set(lines.map(({ section }) => section))].map((name): Text[] => {

@@ -22,7 +22,7 @@ export interface ChecklistLine {
 /** A module with failed required checks, and the modules that can't be deployed because of it. */
 export interface Blocking {
   module: string;
-  /** Its required checks that don't pass. */
+  /** The IDs of the module's required checks that don't pass. */
   checks: string[];
   blocks: string[];
 }
@@ -30,7 +30,7 @@ export interface Blocking {
 /** The platform's checklist as a run of `validate` found it. */
 export interface Checklist {
   lines: ChecklistLine[];
-  /** How many lines pass, including warnings; `unknown` never passes. */
+  /** The number of lines that pass. A warning counts as passing, and `unknown` does not. */
   passing: number;
   isComplete: boolean;
   blocking: Blocking[];
@@ -86,14 +86,16 @@ function findEvidence(state: RunState, check: string): Finding {
   return { answer: result.answer, evidence: result.text, at: step?.endedAt };
 }
 
-/** What one module contributes to a line; `unknown` when the run didn't check that module. */
+/**
+ * Finds one module's result for a line of the checklist. The result is `unknown` if the run has not checked the module.
+ */
 function findInModule(state: RunState, module: Module, { section, checks }: ModuleLine): Finding {
   const step = findStep(state, module.name);
   if (step === undefined) return { answer: 'unknown', evidence: 'not in the inventory' };
   return section === 'failovers' ? findEvidence(state, `failover-${module.name}`) : findChecks(step, module, checks);
 }
 
-/** Modules with failed checks that others require. */
+/** Lists the modules whose required checks don't pass, each with the modules that depend on it. */
 function listBlocking(state: RunState): Blocking[] {
   const stages = listStages(state.plan).filter(({ module }) => module !== '');
   const graph = stages.map(({ module, requires }) => ({ name: module, requires }));

@@ -32,7 +32,7 @@ function turnRow({ host, status, problem, next }: Turn): Text[] {
   ];
 }
 
-/** An event of the run's log, on a line. */
+/** Formats an event of the run's log as a row of a table. */
 function eventRow({ seq, at, body }: RunEvent): Text[] {
   const about = [
     'step' in body ? body.step : '',
@@ -46,7 +46,7 @@ function eventRow({ seq, at, body }: RunEvent): Text[] {
   return [[`${seq}`], [time(at)], [body.type], [...who, about.filter((part) => part !== '').join(', ')]];
 }
 
-/** Everything about a run: where it stands, its plan or steps, and its log. */
+/** The answer to `runs <run>`. It shows the run's status, its plan or its steps, and its log. */
 export function runDetails(state: RunView, events: readonly RunEvent[]): Message {
   const plan = hasTouched(state) || state.preview === undefined ? [] : (planMessage(state).parts ?? []);
   const shown = events.filter(({ body }) => body.type !== 'host.progress');

@@ -54,7 +54,10 @@ interface Move {
 /** Returns what a command's report says about the move of a primary. `short` is the beginning of the notification. */
 type Claim = (move: Move) => { title: string; short: string; lines?: Text[] };
 
-/** The report of a successful run whose outage was measured: the claim, then its proof by test writes. */
+/**
+ * The report of a successful run whose outage was measured. It states what the run has achieved, and shows the results
+ * of the test writes as proof.
+ */
 function measuredReport(state: RunView, claim: Claim): Report | undefined {
   const found = measured(mainSteps(state).map(({ progress }) => progress)).filter(({ check }) => check in MEASURES);
   const outage = found.find(({ check }) => check === 'outage');

@@ -11,19 +11,19 @@ import {
 } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 
-/** The most urgent first. */
+/** The states of a module, with the most urgent state first. */
 export const STATES = ['down', 'degraded', 'unknown', 'healthy', 'not-deployed'] as const;
 /**
- * `down`: clients can't use it. `degraded`: they can, but a check fails. `unknown`: there is no current answer.
- * `not-deployed`: no host has the service installed.
+ * A module is `down` if clients can't use it, and `degraded` if they can use it although a check fails. It is `unknown`
+ * if there is no current result, and `not-deployed` if no host has it installed.
  */
 export type ModuleState = (typeof STATES)[number];
 
 export interface Health {
   state: ModuleState;
-  /** What is wrong, in a few words without a full stop; empty when nothing is. */
+  /** What is wrong, in a few words without a full stop. It is empty if the module is healthy. */
   cause: string;
-  /** Part of the cluster is down, so that one more failure may be too much. */
+  /** True if a node of the cluster is down, so that one more failure may cause an outage. */
   isNodeDown: boolean;
 }
 
@@ -36,7 +36,10 @@ export interface Findings {
 
 type Checked = Pick<Module, 'checks' | 'title'>;
 
-/** "Redis is down on redis-01 and redis-02"; of several services the module's own, or else the first. */
+/**
+ * Says where a service has stopped, such as "Redis is down on redis-01 and redis-02". If several services have stopped,
+ * it names the module's main service, or else the first.
+ */
 function stoppedSentence(title: string, stopped: readonly StoppedService[]): string {
   const named = stopped.some(({ service }) => service === title) ? title : stopped[0]?.service;
   const nodes = stopped.filter(({ service }) => service === named);
@@ -44,7 +47,9 @@ function stoppedSentence(title: string, stopped: readonly StoppedService[]): str
   return `${named} is ${state} on ${listNames([...new Set(nodes.map(({ host }) => host))])}`;
 }
 
-/** Of "/ is 97% full (redis-02); /var is 96% full (redis-03)" only the worst problem. */
+/**
+ * Returns the first problem in a check's text. Checks separate their problems with semicolons, and put the worst first.
+ */
 export function firstProblem(text: string): string {
   return text.split('; ', 1).join('');
 }
@@ -53,10 +58,10 @@ function silentHosts(unreachable: readonly HostProblem[]): string[] {
   return unreachable.filter(({ fix = '' }) => fix === '').map(({ host }) => host);
 }
 
-/** The most likely cause of bad results: what explains others comes first. */
+/** Picks the most likely cause of a module's bad results. A problem that explains other problems is preferred. */
 function findCause({ checks, title }: Checked, { results, unreachable }: Findings): string {
   const causal = findCausal(results);
-  // Bringing a host back would not end such an outage.
+  // An outage with its own fix comes before unreachable hosts, because bringing a host back would not end the outage.
   if (causal?.isOutage && causal.fix !== undefined) return causal.cause ?? '';
   const silent = silentHosts(unreachable);
   if (silent.length > 0) return `${listNames(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable`;
@@ -64,7 +69,7 @@ function findCause({ checks, title }: Checked, { results, unreachable }: Finding
   if (causal?.cause !== undefined) return causal.cause;
   const findSpec = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
   const problems = results.filter(({ answer }) => answer === 'fail' || answer === 'unknown');
-  // The settings of an adopted module may always fail: they must not hide what is new.
+  // The settings of an adopted module may fail their checks for months. They must not hide a new problem.
   const acute = problems.filter((result) => findSpec(result)?.isSetting !== true);
   const causes = acute.length > 0 ? acute : problems;
   const failed = causes.filter(({ answer }) => answer === 'fail');
@@ -76,25 +81,30 @@ function findCause({ checks, title }: Checked, { results, unreachable }: Finding
   const shortage = bad.find((result) => findSpec(result)?.isCause === true);
   if (shortage !== undefined) return firstProblem(shortage.text);
   if (first === undefined) return '';
-  // One reason that several checks give is the cause of them all.
+  // If several checks fail for the same reason, that reason is the cause.
   const shared = groupChecks(bad).sort((a, b) => b.checks.length - a.checks.length)[0];
   if (shared !== undefined && shared.checks.length > 1) return shared.text;
   const outage = findOutages(checks, bad)[0];
   if (outage !== undefined) return outage.text;
-  // A single finding names the culprit. Of several, the check's own words say what they have in common.
+  // A single finding is quoted. Several findings are summed up by the check's general description of its failure.
   return first.answer === 'fail' && firstProblem(first.text) !== first.text
     ? (findSpec(first)?.failure ?? first.text)
     : first.text;
 }
 
-/** Whether a deploy would correct all that fails: not so with a full disk, or a host that we can't log in to. */
+/**
+ * True if a deploy would fix every failed check. A deploy doesn't fix a full disk, or a host that we can't log in to.
+ */
 export function onlyLacksDeploy({ checks }: Checked, { results, unreachable }: Findings): boolean {
   const isAcute = ({ check, answer }: CheckResult) =>
     !isPassing(answer) && checks.some(({ id, isBeyondDeploy }) => id === check && isBeyondDeploy);
   return unreachable.length === 0 && !results.some(isAcute);
 }
 
-/** A bullet for each kind of finding in a check's text. They come host by host: the first host's stands for the others. */
+/**
+ * Returns a bullet for each kind of finding in a check's text. If several hosts have the same finding, the bullet
+ * quotes the first host and counts the others.
+ */
 export function listFindings(text: string): string[] {
   const findings = text.split('; ');
   const kinds = findings.map((finding) => finding.replace(/-\d+\b/, ''));
@@ -104,7 +114,7 @@ export function listFindings(text: string): string[] {
   });
 }
 
-/** A module's state by the results of its checks, and why. */
+/** Derives a module's state and its cause from the results of its checks. */
 export function assessHealth(module: Checked, findings: Findings): Health {
   const { results, unreachable } = findings;
   const outages = findOutages(module.checks, results);

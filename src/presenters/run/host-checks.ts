@@ -33,7 +33,10 @@ function listHidden({ plan }: RunSteps): CheckResult[] {
   return [{ check: 'access', answer: 'unknown', value: '', text: `You can't check ${listNames(hidden)}` }];
 }
 
-/** The results about the host itself. A host that KeyBuzz has never deployed lacks our settings, which is no fault. */
+/**
+ * The results of the checks of the host itself. A host that KeyBuzz has never deployed can't have our settings, so the
+ * checks of those settings are left out.
+ */
 export function listOwnResults(state: RunSteps): CheckResult[] {
   const { checks = [], management } = findChecked(state, 'base') ?? {};
   const isAboutHealth = ({ check }: CheckResult) =>

@@ -168,7 +168,7 @@ export function doneMessage(state: RunView, details: readonly Text[] = []): Mess
   };
 }
 
-/** How a rolling run has ended. Undefined if the common message says it all. */
+/** The message of an ended rolling run. Returns undefined if the common message is enough. */
 function rollingEnd(state: RunView, words: RollingWords): Message | undefined {
   const { ending: { ending } = {}, plan, preview, previewOnly, cancel } = state;
   if (ending === 'ok') return previewOnly && preview?.changes.length !== 0 ? undefined : rollingResult(state, words);

@@ -19,7 +19,7 @@ function describeLine(line: ProtocolLine): string {
   }
 }
 
-/** The output of a script as people read it: its protocol lines in words, all others as they are. */
+/** Makes a script's output readable. Protocol lines are put into words, and all other lines stay as they are. */
 export function readableOutput(output: string): string {
   return output
     .split('\n')
@@ -27,7 +27,7 @@ export function readableOutput(output: string): string {
     .join('\n');
 }
 
-/** A run without anything that its scripts have printed for people. */
+/** Removes the output and the log excerpts of its scripts from a run, for a person who may not read them. */
 export function withoutOutput(state: RunState): RunState {
   const clear = (host: HostState): HostState => ({
     ...host,

@@ -39,12 +39,12 @@ export function joinDiffs({ preview }: Pick<RunState, 'preview'>): string {
   return [...(preview?.diffs ?? []), ...lists].map(({ host, text }) => `# ${host}\n${text.trimEnd()}\n`).join('\n');
 }
 
-/** Whether the diffs are so long that they belong in a file. */
+/** True if the diffs are so long that they are attached as a file. */
 export function isDiffLong(state: Pick<RunState, 'preview'>): boolean {
   return joinDiffs(state).split('\n').length > INLINE_LINES_MAX;
 }
 
-/** Whether a step starts its service for the first time, so that nobody can be using it. */
+/** True if a step starts its service for the first time, so that nobody can be using the service yet. */
 function isFirstStart(step: Step, changes: readonly Change[]): boolean {
   const services = changes.filter((change) => change.step === step.id && change.kind === 'service');
   const isNewOn = (name: string) => services.some(({ host, detail }) => host === name && detail === 'enabled');
@@ -109,7 +109,7 @@ export function planMessage(state: RunView, withDiff = false): Message {
   };
 }
 
-/** The time that a restore goes back to, which only the backup host knows for sure. */
+/** Names the time that a restore will go back to. The backup host reports that time while the run is planned. */
 function restoredLines({ preview }: RunState): Text[] {
   return (preview?.changes ?? [])
     .filter(({ kind }) => kind === 'copy')
@@ -238,7 +238,10 @@ export function approvalMessage(state: RunView, approvers: Approvers): Message {
   };
 }
 
-/** "Approved by Marc", or "Confirmed by Olga, no second reviewer" when only the requester has approved. */
+/**
+ * Names the approvers, such as "Approved by Marc". If only the requester has approved, it says "Confirmed by Olga, no
+ * second reviewer".
+ */
 export function approvedBy({ approval, person: requester }: Pick<RunState, 'approval' | 'person'>): Text {
   const given = approval?.given.map((vote) => vote.person) ?? [];
   const names = join(

@@ -17,7 +17,7 @@ export const STATUS_WORDS = {
 /** Where a host stands in a run, over all of its steps. */
 export type HostProgress = 'done' | 'failed' | 'unknown' | 'running' | 'unfinished' | 'not started';
 
-/** Hosts that the run changes, with where they stand, in the order of the plan. Clean-up doesn't count. */
+/** Returns the progress of each host that the run changes, in the order of the plan. Clean-up steps don't count. */
 export function hostProgress(state: RunState): Map<string, HostProgress> {
   const steps = mainSteps(state).filter(({ step }) => isChange(step) && !isAlways(step));
   const byHost = new Map<string, HostState['status'][]>();
@@ -75,7 +75,7 @@ export function stepMs({ startedAt = '', endedAt = '' }: StepState): number {
   return Date.parse(endedAt) - Date.parse(startedAt);
 }
 
-/** How long the run worked, without waiting for approval, locks or people. */
+/** How long the run has worked, in ms. Time spent waiting for approval, locks or people doesn't count. */
 export function workMs({ steps }: Pick<RunState, 'steps'>): number {
   return steps.map(stepMs).reduce((sum, ms) => (ms > 0 ? sum + ms : sum), 0);
 }
@@ -113,7 +113,7 @@ export function describeCancel(state: RunState): string {
   ].join(' ');
 }
 
-/** Where a repair or restore has moved a node's old data. */
+/** Tells people where a repair or restore has moved a node's old data. */
 export function describeKeptData({ steps }: RunState): Text[] {
   const places = steps
     .flatMap(({ hosts }) => hosts)

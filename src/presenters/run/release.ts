@@ -89,7 +89,10 @@ function describeGit(state: RunState): Text[] {
   ];
 }
 
-/** The button names the digest, so that a second click, or a click on an old result, can't roll back another version. */
+/**
+ * The button that rolls a release back. Its command names the image's digest, so that a second click, or a click on an
+ * old result, can't roll back another version.
+ */
 export function offerRollback({ app, container, from, to }: Release): Action[] {
   const digits = splitImage(to).digest.slice('sha256:'.length).slice(0, 12);
   const value = `rollback ${app} --container ${container} --from ${digits}`;
@@ -180,7 +183,7 @@ function failedMessage(state: RunView, release: Release, style: RolloutStyle): M
   };
 }
 
-/** How a rollout has ended. Undefined if the run was stopped before the rollout began. */
+/** The result of a rollout. Returns undefined if the run was stopped before the rollout began. */
 function releaseResult(state: RunView, style: RolloutStyle): Message | undefined {
   const release = state.preview?.release;
   if (release === undefined) return undefined;

@@ -2,7 +2,7 @@ import type { CheckResult } from '../../modules/contract/checks.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
 import type { Action } from '../message/actions.ts';
 
-/** The button for what helps against failed checks, if anything does. */
+/** Returns the button for the remedy of these failed checks, or no button if there is no remedy. */
 export function remedyActions(
   module: Parameters<typeof findRemedy>[0],
   results: readonly CheckResult[],

@@ -67,7 +67,10 @@ export function describeOutages(state: RunState): Text[] {
   return [...lines.map((line) => [line]), ...describeLeftovers(state)];
 }
 
-/** What the turns of a rolling run cost: the longest pause of each module, and the hosts that were not measured. */
+/**
+ * Reports the longest pause of writes for each module in a rolling run, and names the hosts whose outage was not
+ * measured.
+ */
 export function describeLongestPauses(turns: readonly RunState[]): Text[] {
   const departures = turns.flatMap((run) =>
     mainSteps(run).flatMap(({ step, progress }) => {
@@ -119,7 +122,10 @@ export function hasLostWrites(state: RunState): boolean {
   return hasFinding(state, 'lost-writes');
 }
 
-/** What is wrong with the test writes of a restart or reboot: "writes were lost". Undefined if nothing is. */
+/**
+ * Names the problem that the test writes of a restart or reboot have found, such as "writes were lost". Returns
+ * undefined if they have found none.
+ */
 export function findWriteProblem(state: RunState): string | undefined {
   if (hasLostWrites(state)) return 'writes were lost';
   if (hasFinding(state, 'two-primaries')) return 'there were two primaries at once';

@@ -6,7 +6,7 @@ import { isPassing, type CheckStatus, type CheckResult } from '../../modules/con
 import { listStages } from '../../modules/contract/plan.ts';
 import type { RunView } from './view.ts';
 
-/** The run's steps, stage by stage. */
+/** Groups the run's steps by stage. Steps that were left out are omitted. */
 function stepsByStage(state: RunSteps): RunSteps['steps'][] {
   const steps = state.steps.filter(({ id }) => findLeftOut(state, id) === undefined);
   return listStages(state.plan).map((stage) => steps.filter(({ id }) => stage.steps.includes(id)));

@@ -32,7 +32,7 @@ function guessMs({ changes }: Turn): number {
   return 1000 * (turn + packages + (kinds.includes('host') ? reboot : kinds.includes('service') ? restart : 0));
 }
 
-/** The time of a turn's steps so far, without its preparation. */
+/** How long the steps of a host's turn have taken so far, in ms. The preparation doesn't count. */
 function spentMs({ run, preparation }: Turn): number {
   const steps = run.steps.filter(({ id, startedAt }) => id !== preparation && startedAt !== undefined);
   return sum(steps.map(({ startedAt = '', endedAt = run.updatedAt }) => Date.parse(endedAt) - Date.parse(startedAt)));
@@ -88,7 +88,7 @@ export function leftOutParts(state: RunState): Part[] {
   ];
 }
 
-/** The hosts that needed something and did not get it. */
+/** The turns of the hosts that needed changes, but have failed, are unfinished or were left out. */
 export function listMissed(state: RunState): Turn[] {
   return having(listTurns(state), 'failed', 'unfinished', 'left-out');
 }
@@ -203,7 +203,7 @@ export function rollingResult(state: RunState, words: RollingWords): Message {
   return { mark: 'healthy', title, ...describeWork(state, words) };
 }
 
-/** The end of a failed step's output, and the versions to go back to. */
+/** Shows the end of a failed step's output, and the package versions that the host had before the update. */
 function failureParts({ host, run }: Turn): Part[] {
   const failed = run.steps.flatMap(({ hosts }) => hosts).find(({ status }) => status === 'failed');
   const log = failed?.tail.filter((line) => !line.startsWith('::')).slice(-12) ?? [];
@@ -216,7 +216,10 @@ function failureParts({ host, run }: Turn): Part[] {
   ];
 }
 
-/** Why a rolling run is paused, and what people can do about it, besides resuming and abandoning it. */
+/**
+ * Explains why a rolling run is paused, and what resuming or abandoning it will do. It offers a hard reset for each
+ * host that may be lost.
+ */
 export function describePause(state: RunState): Required<Pick<Message, 'lines' | 'parts' | 'actions'>> {
   const turns = listTurns(state);
   const failed = having(turns, 'failed');
