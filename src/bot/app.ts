@@ -30,29 +30,32 @@ export interface BotParts {
   engine: MonitoredEngine;
   execute: ExecuteRemotely;
   logger: Logger;
-  /** Called whenever the connections to Slack change; for /readyz and /metrics. */
+  /** Called whenever the connections to Slack change. The endpoints /readyz and /metrics use it. */
   onHealth?: (health: ConnectionHealth) => void;
-  /** Milliseconds from an envelope's arrival to its ack. */
+  /** Called with the time from an envelope's arrival to its acknowledgement, in ms. */
   onAck?: (latencyMs: number) => void;
   clock?: Clock;
   limits?: RateLimitSettings;
   /** Called once Slack has responded. */
   onWorkspace?: (workspace: Workspace) => void;
-  /** Whom an unacknowledged alert of this subject mentions; left out: nobody. */
+  /** Returns the people whom an unacknowledged alert of this subject mentions. By default, it mentions nobody. */
   findOnCall?: (subject: string) => Text;
-  /** Reads the digest that is posted daily; left out: none is. */
+  /** Gathers the daily digest. Without this function, no digest is posted. */
   gatherDigest?: DigestReporterParts['gather'];
   /** Who is asked to approve a run. */
   findApprovers: (state: RunState) => Approvers;
-  /** What to show to whom; left out: home tabs are empty, and private replies have all buttons. */
+  /**
+   * Returns what a person may see and use. Without this function, home tabs are empty, and private replies have all
+   * buttons.
+   */
   findRights?: (who: SlackUser) => Rights;
 }
 
-/** Commands may wait for a worker, and each person must learn of that within seconds. */
+/** The limit is high because commands may wait for a worker, and each person must be told so within seconds. */
 const INTERACTIONS_AT_ONCE = 100;
 /**
- * Reports mostly wait for Slack's rate limits, and the end of one run must not queue behind the replies of others: the
- * rate limits decide what goes first.
+ * The limit is high because reports mostly wait for Slack's rate limits. The rate limiter decides what goes first, so
+ * the result of one run must not wait in this queue behind the replies of other runs.
  */
 const REPORTS_AT_ONCE = 200;
 /** Each module has one alert at most; Alertmanager may add more. */
@@ -71,7 +74,10 @@ const NO_RECEIVER: Receiver = {
   stop: () => Promise.resolve(),
 };
 
-/** The app, not connected yet. Each client needs its own options object, since the SDK modifies it. */
+/**
+ * Creates the Bolt app without connecting it. Each client needs its own options object, because the SDK modifies that
+ * object.
+ */
 async function openApp(parts: BotParts): Promise<Opened> {
   const { config, logger } = parts;
   const log = boltLogger(logger);
@@ -98,7 +104,10 @@ async function openApp(parts: BotParts): Promise<Opened> {
   return { clients, app, workspace };
 }
 
-/** Log-based alerting looks for this line: the report stays incomplete until somebody fixes what Slack refuses. */
+/**
+ * Logs that Slack has refused a report for good. Log-based alerting looks for this line, because the report stays
+ * incomplete until somebody fixes the cause.
+ */
 const logGivenUp = (logger: Logger, what: 'run' | 'alert') => (id: string, err: unknown) => {
   const fields = { alert: 'report-given-up', [what === 'run' ? 'run' : 'alertId']: id, err };
   logger.error(fields, `Slack refuses the report of this ${what}, so it is not tried again`);
@@ -115,9 +124,9 @@ function rightsIn({ findRights }: BotParts, { team }: Workspace) {
 }
 
 /**
- * Connects to Slack, then records and answers interactions, and reports runs. Resolves when the bot is ready, so not
- * while Slack is down; throws one ConfigError with all problems when the setup is wrong. The closer stops accepting
- * envelopes, lets current work finish, and leaves the rest in Redis for the next process.
+ * Connects to Slack, then records and answers interactions, and reports runs. It resolves when the bot is ready, and
+ * waits while Slack is down. If the setup is wrong, it throws one ConfigError with all problems. The returned function
+ * stops the bot, lets current work finish, and leaves the rest in Redis for the next process.
  */
 export async function startBot(given: BotParts): Promise<Closer> {
   // Bots on other machines compare the times that this one stores, so all use the same clock.
@@ -140,7 +149,8 @@ export async function startBot(given: BotParts): Promise<Closer> {
   await engine.prepareInteractions();
   const disconnect = await openSockets(socketParts, app);
 
-  // Not the shared clock: it is corrected now and then, which could make the intervals between calls too short.
+  // The rate limiter doesn't use the shared clock. That clock is corrected now and then, which could make the intervals
+  // between calls too short.
   const rateLimitNowMs = () => given.clock?.nowMs() ?? performance.now();
   const rateLimits = createRateLimits({ nowMs: rateLimitNowMs, engine, ...(limits === undefined ? {} : { limits }) });
   const reporting = { engine, clients, rateLimits, clock, opsChannel: config.opsChannel, logger, signal };

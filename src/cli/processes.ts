@@ -35,7 +35,10 @@ async function openHealth(config: SharedConfig, answers: Omit<HealthOptions, 'ho
 
 const warnOn = (log: Log) => (what: string, error: unknown) => log.warn({ err: error }, what);
 
-/** Throws RedisAccessError. A Redis that is only down doesn't stop the bot, which then tells people so. */
+/**
+ * Throws RedisAccessError if Redis refuses the bot's login. If Redis is only down, the bot starts anyway and tells
+ * people about the outage.
+ */
 async function checkRedisAccess(engine: MonitoredEngine): Promise<void> {
   try {
     await engine.ping();
@@ -60,7 +63,8 @@ function connectToWorkers({ redis: endpoint, redisPrefix: prefix, workerSecrets:
 /** Runs a bot until it is stopped; returns the exit code. Throws ConfigError. */
 export async function runBot(): Promise<number> {
   const config = loadBotConfig();
-  // Imported late: Bolt and BullMQ load slowly, and an invalid configuration should be reported at once.
+  // The bot is imported late, because Bolt and BullMQ load slowly, and an invalid configuration should be reported at
+  // once.
   const { startBot } = await import('../bot/app.ts');
   const { startWatchdog } = await import('../bot/watchdog/index.ts');
   const { alertmanagerWebhook } = await import('../monitoring/index.ts');
@@ -176,14 +180,14 @@ export async function runWorker(): Promise<number> {
   });
 }
 
-/** Aborted by SIGTERM or SIGINT. */
+/** Returns a signal that SIGTERM or SIGINT aborts. */
 function stopSignal(): AbortSignal {
   const stop = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => stop.abort());
   return stop.signal;
 }
 
-/** Bot and worker as two processes of this program, each with its own secrets. */
+/** Runs a bot and a worker as two child processes of this program. Each process only gets its own secrets. */
 export async function runBoth(program: string): Promise<number> {
   const { botEnv, workerEnv } = loadStartConfig();
   const log = openLog({ role: 'start', level: 'info', redact: createRedact() });

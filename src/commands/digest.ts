@@ -4,7 +4,7 @@ import { buildDigest, type Digest } from '../presenters/digest.ts';
 import type { PlanSources } from './planning/stages.ts';
 import { viewRun } from './verbs/index.ts';
 
-/** Reading a run means reading its log. */
+/** The digest reads at most this many runs, because it has to read the whole log of each. */
 const RUNS_READ_MAX = 100;
 
 /** The current digest, from stored results alone. Throws ExternalError when Redis is unreachable. */

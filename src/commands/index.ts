@@ -33,7 +33,10 @@ function findActor(policy: Policy, identity: Identity): Actor {
   return identity.via === 'assistant' ? assistantOf(user) : user;
 }
 
-/** The right to start or decide a run doesn't include its output. */
+/**
+ * Removes the scripts' output from a reply if the person may not read it. The right to start or decide a run doesn't
+ * include that output.
+ */
 function hideOutput(context: RequestContext, reply: Reply): Reply {
   if ((reply.kind !== 'started' && reply.kind !== 'decided') || mayReadOutput(context, reply.state)) return reply;
   return { ...reply, state: withoutOutput(reply.state), isOutputHidden: true };
@@ -91,7 +94,9 @@ async function answerStranger(context: CommandContext, command: string | Call): 
   throw error;
 }
 
-/** Slack, the terminal and assistants all run commands through this: resolve, authorise, execute. */
+/**
+ * Creates the function that resolves, authorises and executes a command. Slack, the terminal and assistants all use it.
+ */
 export function createExecute(deps: ExecuteDeps): Execute {
   const grammar = buildGrammar(deps.inventory.hosts, deps.modules, deps.inventory.otherHosts);
   return async (command, caller) => {

@@ -32,7 +32,10 @@ export interface Commands {
   findOnCall: (subject: string) => Text;
   /** The current digest. Throws ExternalError when Redis is unreachable. */
   gatherDigest: () => Promise<Digest>;
-  /** Alerts while policy.yaml on this machine is invalid or changes are frozen, until closed. */
+  /**
+   * Raises an alert while policy.yaml on this machine is invalid, or while changes are frozen. The returned function
+   * stops that.
+   */
   watch: (machine: string) => Closer;
   findRights: (who: SlackUser) => Rights;
 }
@@ -62,7 +65,7 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
   const { redis: endpoint, redisPrefix: prefix, sweepMs, inventory } = config;
   const policyFile = openConfiguredPolicy(config);
   const policy = policyFile.current;
-  // Imported late: `--help` and `completion` need no Redis.
+  // The engine is imported late, because `--help` and `completion` need no Redis.
   const { openMonitoredEngine } = await import('../monitoring/monitored-engine.ts');
   const engine = openMonitoredEngine({ endpoint, prefix, sweepMs, warn, totpKey: config.totpKey });
   const hashScript = (script: string) => assembleScript(script).hash;

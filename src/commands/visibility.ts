@@ -19,8 +19,8 @@ export interface SlackUser {
 }
 
 /**
- * What to show a Slack user: no more than `status`, `alerts` and `runs` show them. The commands behind buttons are
- * authorised when they run.
+ * Says what a Slack user may be shown, which is no more than `status`, `alerts` and `runs` would show them. The
+ * commands behind buttons are still authorised when they run.
  */
 export interface Rights {
   /** Lists the names of the modules whose state they may see. */
@@ -56,7 +56,10 @@ export function findRights(policy: Policy, { userId, teamId, homeTeam }: SlackUs
   };
 }
 
-/** Ids of the people whose approval is still missing; the requester only when nobody else is left to ask. */
+/**
+ * Returns the IDs of the people who could still approve the run. The requester is only included if nobody else is left
+ * to ask.
+ */
 function missingApprovers(policy: Policy, run: RunState): string[] {
   const { person, approval, gate } = run;
   const given = approval?.given.map((vote) => vote.person.id) ?? [];
@@ -65,7 +68,7 @@ function missingApprovers(policy: Policy, run: RunState): string[] {
   return isSelfAllowed(policy, gate) && others.length === 0 ? left : others;
 }
 
-/** More people are not mentioned: they would all leave it to the others. */
+/** A request mentions at most this many people. In a larger group, everybody would leave the approval to the others. */
 const MENTIONED_MAX = 5;
 
 /** Who is asked to approve a run: the policy's user group, or people whose approval counts. */

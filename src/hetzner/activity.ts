@@ -4,14 +4,14 @@ import { ListedAction, NamedResponse, type ActionRequest } from './schemas.ts';
 
 /** How far the activity of a project has been read. The next read reports only what is newer. */
 export const ActivityCursor = z.object({
-  /** ID of the newest action of each list; 0 if it had none. */
+  /** The ID of the newest action in each list, or 0 if the list was empty. */
   newest: z.object({ servers: z.number(), firewalls: z.number() }),
-  /** `server 42` -> its name. */
+  /** Maps a resource, such as `server 42`, to its name. */
   names: z.record(z.string(), z.string()),
 });
 export type ActivityCursor = z.infer<typeof ActivityCursor>;
 
-/** The project now, and its actions since an earlier cursor, oldest first. */
+/** A new cursor, and the project's actions since an earlier cursor, oldest first. */
 export interface Activity {
   cursor: ActivityCursor;
   actions: ListedAction[];
@@ -19,7 +19,10 @@ export interface Activity {
 
 const PAGE_LENGTH = 50;
 
-/** The newest actions, down to the page with this ID. Without an ID only the first page. */
+/**
+ * Fetches the newest actions, back to the page that contains the ID `after`. Without an ID, it fetches only the first
+ * page.
+ */
 async function fetchNewer(api: ApiSession, list: string, after = Infinity): Promise<ListedAction[]> {
   const actions: ListedAction[] = [];
   for (let page = 1; ; page += 1) {
@@ -42,7 +45,10 @@ async function readKind(api: ApiSession, kind: 'server' | 'firewall', before: Ac
   };
 }
 
-/** Reads what was done to servers and firewalls since `before`; nothing without it. Five requests for up to 100 servers. */
+/**
+ * Reads what was done to servers and firewalls since `before`. Without `before`, it only returns a cursor. It takes
+ * five requests for up to 100 servers.
+ */
 export async function readActivity(api: ApiSession, before: ActivityCursor | undefined): Promise<Activity> {
   const [servers, firewalls] = await Promise.all([readKind(api, 'server', before), readKind(api, 'firewall', before)]);
   // An action may be on both lists, or on two pages.
@@ -84,19 +90,22 @@ const LABELS = new Map([
 
 /** Names of servers on which others are expected to act. */
 export interface Expected {
-  /** Those of other environments. */
+  /** The servers of other environments. */
   otherServers: readonly string[];
   /** Kubernetes moves volumes between its nodes. */
   kubernetesNodes: readonly string[];
 }
 
 function isRoutine(command: string, name: string, { otherServers, kubernetesNodes }: Expected): boolean {
-  // Hetzner's own daily backups.
+  // `create_image` is the action of Hetzner's own daily backups.
   if (command === 'create_image' || otherServers.includes(name)) return true;
   return ['attach_volume', 'detach_volume', 'resize_volume'].includes(command) && kubernetesNodes.includes(name);
 }
 
-/** "Rebuild of backup-01" for each action that is not routine, and for what was deleted or renamed, which needs none. */
+/**
+ * Describes each action that is not routine, such as "Rebuild of backup-01". It also reports deleted and renamed
+ * resources, for which Hetzner may list no action.
+ */
 export function describeActivity(before: ActivityCursor, { cursor, actions }: Activity, expected: Expected): string[] {
   const names = { ...cursor.names, ...before.names };
   const nameOf = (key: string) => {

@@ -18,7 +18,7 @@ export interface CurrentTarget {
   /** The server's name, the address, or the selector. */
   name: string;
   isPrivate: boolean;
-  /** By listen port; missing means unknown. */
+  /** The target's health by listen port. The health of a port without an entry is unknown. */
   health: ReadonlyMap<number, Health>;
 }
 
@@ -79,7 +79,7 @@ function toTarget(answer: TargetResponse, servers: readonly ServerResponse[]): C
   return { key: `server ${id}`, kind, serverId: id, name, isPrivate: answer.use_private_ip, health };
 }
 
-/** Converts a response. `servers` provide the names of its targets. */
+/** Converts Hetzner's description of a load balancer into ours. `servers` provide the names of its targets. */
 export function toBalancer(answer: BalancerResponse, servers: readonly ServerResponse[]): CurrentBalancer {
   return {
     id: answer.id,
@@ -104,7 +104,7 @@ export function readServers(api: ApiSession): Promise<ServerResponse[]> {
   return api.list('/servers', 'servers', ServerResponse);
 }
 
-/** Reads the three lists at the same time. */
+/** Reads the project's load balancers, servers and networks at the same time. */
 export async function readProject(api: ApiSession): Promise<Project> {
   const [balancers, servers, networks] = await Promise.all([
     api.list('/load_balancers', 'load_balancers', BalancerResponse),

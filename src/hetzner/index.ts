@@ -37,12 +37,12 @@ import type { ServerResponse } from './schemas.ts';
 export interface Hetzner {
   listServers(): Promise<ServerResponse[]>;
   runChecks(desired: DesiredCloud, signal: AbortSignal): Promise<CloudCheck[]>;
-  /** What was done to servers and firewalls since an earlier cursor. */
+  /** Reads what was done to servers and firewalls since an earlier cursor. */
   readActivity(before: ActivityCursor | undefined, signal: AbortSignal): Promise<Activity>;
   preview(work: ProjectWork, signal: AbortSignal): Promise<CloudPreview>;
   /**
-   * Makes the changes that are still missing; safe to repeat. Throws RefusedError before a change that is not approved.
-   * Gives up when nothing has changed for `timeoutMs`.
+   * Makes the changes that are still missing, and is safe to repeat. It throws RefusedError before a change that is not
+   * approved, and gives up if nothing has changed for `timeoutMs`.
    */
   apply(work: ProjectWork, preconditions: BalancerPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
   /** The server's status, such as `running` or `off`. Throws RefusedError when no server matches. */
@@ -55,7 +55,7 @@ export interface Hetzner {
   ): Promise<CloudPreview>;
   /** Runs the power action at most once, also when it is resumed, and waits for the host. Throws RefusedError, too. */
   power(work: PowerWork, preconditions: PowerPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
-  /** `boot`: the host's current boot, if it is reachable after all. */
+  /** Previews a power-off. `boot` is the host's current boot, if the host is reachable after all. */
   previewPowerOff(work: PowerOffWork, boot: Boot | undefined, signal: AbortSignal): Promise<CloudPreview>;
   /** Powers a lost host off and verifies that it is off. Throws RefusedError, too. */
   powerOff(work: PowerOffWork, preconditions: PowerOffPreconditions, signal: AbortSignal): Promise<CloudChange[]>;
@@ -119,7 +119,7 @@ async function preview(api: ApiSession, work: ProjectWork): Promise<CloudPreview
   }
 }
 
-/** The actions that DNS records need; undefined if a zone is hosted elsewhere. */
+/** Returns the actions that would correct the DNS records. Returns undefined if a zone is not hosted at Hetzner. */
 async function readRecordActions(api: ApiSession, { records }: DesiredCloud): Promise<RecordAction[] | undefined> {
   const all: RecordAction[] = [];
   for (const zone of new Set(records.map((record) => record.zone))) {
@@ -131,10 +131,10 @@ async function readRecordActions(api: ApiSession, { records }: DesiredCloud): Pr
   return all;
 }
 
-/** Sends no request yet. There is nothing to close. */
+/** Opens a Hetzner project. This sends no request, and the project doesn't have to be closed. */
 export function openHetzner(settings: HetznerSettings): Hetzner {
   const shared: SharedState = { rateLimit: undefined };
-  /** Aborts requests that are still running when `use` settles. */
+  /** Calls `use` with a session of the API. Requests that are still running when `use` settles are aborted. */
   async function withApi<T>(signal: AbortSignal, use: (api: ApiSession) => Promise<T>): Promise<T> {
     const done = new AbortController();
     try {

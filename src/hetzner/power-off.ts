@@ -71,7 +71,10 @@ async function waitUntilOff(api: ApiSession, context: PowerOffContext): Promise<
   }
 }
 
-/** Waits until no port accepts connections: proof that the server which is off really is the one with this address. */
+/**
+ * Waits until no port accepts connections. This proves that the server which is off really is the server with this
+ * address.
+ */
 async function waitUntilUnreachable(
   api: ApiSession,
   { work, retryMs, startMs, timeoutMs, openPorts }: PowerOffContext,

@@ -10,24 +10,24 @@ import { describeMismatch } from './server-checks.ts';
 
 export interface Boot {
   id: string;
-  /** Whole seconds. */
+  /** The host's uptime, rounded down to whole seconds. */
   uptimeSeconds: number;
 }
 
 /** Stored before the first request, so that another worker can tell what has happened since. */
 export interface PowerCheckpoint {
-  /** Decided only once: a server that was off must not be reset after we have turned it on. */
+  /** The action is decided only once, so that a server that was off is not reset after we have turned it on. */
   action: PowerAction;
-  /** ID of the server's latest action; 0 if it had none. */
+  /** The ID of the server's latest action, or 0 if it had none. */
   newestAction: number;
-  /** Boot ID before the power action; empty if the host was unreachable. */
+  /** The host's boot ID before the power action. It is empty if the host was unreachable. */
   boot: string;
-  /** Epoch ms. */
+  /** When the checkpoint was taken, in epoch ms. */
   atMs: number;
 }
 
 export interface PowerPreconditions extends Preconditions {
-  /** The host's current boot; undefined if it is unreachable. */
+  /** Reads the host's current boot. Returns undefined if the host is unreachable. */
   boot: () => Promise<Boot | undefined>;
   /** The checkpoint that an earlier attempt has stored. */
   earlier: PowerCheckpoint | undefined;
@@ -37,11 +37,11 @@ export interface PowerPreconditions extends Preconditions {
     change: CloudChange,
   ) => Promise<{ checkpoint: PowerCheckpoint; isOurs: boolean } | undefined>;
   nowMs: () => number;
-  /** Give up on a host that has been unreachable for this long. */
+  /** The step gives up on a host that has been unreachable for this many ms. */
   silentMs: number;
 }
 
-/** `method` is that of hcloud-js, `command` the name in Hetzner's list of actions. */
+/** `method` is the name of the method in hcloud-js, and `command` is the name in Hetzner's list of actions. */
 const ACTIONS = {
   reset: {
     method: 'reset',
@@ -98,7 +98,7 @@ function hasRebooted(boot: Boot | undefined, checkpoint: PowerCheckpoint, nowMs:
   return isKnown ? boot.id !== checkpoint.boot : (boot.uptimeSeconds + 1) * 1000 < nowMs - checkpoint.atMs;
 }
 
-/** No changes if the host has already rebooted since the checkpoint. */
+/** Previews a reset or a power-on. The preview has no changes if the host has already rebooted since the checkpoint. */
 export async function previewPower(
   api: ApiSession,
   work: PowerWork,
@@ -178,7 +178,8 @@ async function waitUntilDone(
       if (problem === undefined) return true;
       retryAtMs = isLost(problem) ? performance.now() + settlingMs : 0;
     }
-    // Not while settling: the last request may have been lost only because this process was paused.
+    // The step doesn't give up while a lost request may still arrive. The response may only have been lost because this
+    // process was paused.
     if (isLast && !isSettling) {
       throw problem ?? refuse(`Hetzner has not finished the ${request}.`, 'Check the server in the Hetzner Console.');
     }

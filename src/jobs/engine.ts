@@ -43,17 +43,26 @@ import type { Closer, ConsumeOptions, ReportOptions, Interaction } from './store
 import { firstBrokenEvent, readWritten } from './store/verify-chain.ts';
 import { watchRun } from './store/watch-run.ts';
 
-/** What jobs/ offers to commands, bot and terminal. Every method throws ExternalError when Redis does not answer. */
+/**
+ * The interface of src/jobs for the commands, the bot and the terminal. Every method throws ExternalError if Redis
+ * doesn't answer.
+ */
 export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits {
-  /** Writes `run.requested` and wakes a worker. `duplicate`: this interaction had already created the run. */
+  /**
+   * Writes the event `run.requested` and wakes a worker. `duplicate` is true if the same interaction had already
+   * created the run.
+   */
   startRun(request: StartRequest): Promise<{ state: RunState; duplicate: boolean }>;
   /** Does the work, or throws BusyError if any process is doing work of that name. */
   exclusively<T>(name: string, work: () => Promise<T>): Promise<T>;
-  /** Throws RefusedError when decided already, expired, voided, or the person is the requester. */
+  /**
+   * Records an approval. Throws RefusedError if the request is already decided, expired or voided, or if the person has
+   * requested the run and may not approve it.
+   */
   approve(decision: Decision): Promise<RunState>;
   reject(decision: Decision & { reason: string }): Promise<RunState>;
   cancel(decision: Decision): Promise<RunState>;
-  /** Only for paused runs. */
+  /** Resumes a paused run. Like `abandon`, it throws RefusedError for a run that is not paused. */
   resume(decision: Decision): Promise<RunState>;
   abandon(decision: Decision): Promise<RunState>;
   /** Records the review of a break-glass run by a second person. Throws RefusedError. */
@@ -71,26 +80,41 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   /** Enters a policy into the audit log, unless it is the policy that was entered last. */
   recordPolicy(version: PolicyVersion): Promise<void>;
   totp: Totp;
-  /** Tells the terminal that shows this code who typed it; false if there is none. */
+  /** Tells the terminal that shows this code who has typed the code. Returns false if no terminal shows it. */
   sendHello(code: string, hello: Hello): Promise<boolean>;
-  /** Throws CommandError when there is no such run. */
+  /** Returns a run's current state. Throws CommandError if there is no such run. */
   run(runId: string): Promise<RunState>;
   events(runId: string): Promise<RunEvent[]>;
-  /** Position (from 1) of the first event that was changed or follows a missing one; undefined: the log is intact. */
+  /**
+   * Returns the position, counted from 1, of the first event that was changed or follows a missing event. Returns
+   * undefined if the log is intact.
+   */
   firstBrokenEvent(runId: string): Promise<number | undefined>;
-  /** Newest first. With `changesOnly`, no number of reads can crowd out the runs that change something. */
+  /**
+   * Lists runs, newest first. `changesOnly` leaves out the reads, so that they can't crowd out the runs that change
+   * something.
+   */
   runs(query: { limit: number; openOnly: boolean; changesOnly?: boolean }): Promise<RunState[]>;
-  /** Stored output (redacted, truncated) of a host's newest attempt at a step; empty when there is none. */
+  /**
+   * Returns the redacted and truncated output of a host's newest attempt at a step, or an empty string if there is
+   * none.
+   */
   output(runId: string, step: string, host: string): Promise<string>;
   /** Yields each new state until the run ends, the signal aborts or, with `untilWaiting`, it waits for people. */
   watch(runId: string, options: { signal: AbortSignal; untilWaiting: boolean }): AsyncIterable<RunState>;
-  /** Without a worker no run continues. */
+  /** True if a worker is connected. Without a worker, no run continues. */
   hasWorker(): Promise<boolean>;
-  /** Must have resolved before the first interaction: it loads what the write below needs. */
+  /** Prepares the queue of interactions. It must resolve before `persistInteraction` is first called. */
   prepareInteractions(): Promise<void>;
-  /** The only Redis write before an ack to Slack. Durable once it resolves. */
+  /**
+   * Stores an interaction durably. This is the only write to Redis before the bot acknowledges the interaction to
+   * Slack.
+   */
   persistInteraction(interaction: Interaction): Promise<void>;
-  /** Hands each stored interaction to one process, and to another if that one dies: be idempotent by its key. */
+  /**
+   * Hands each stored interaction to one process, and to another process if the first dies. The handler must therefore
+   * be idempotent, using the interaction's key.
+   */
   consumeInteractions(handler: (interaction: Interaction) => Promise<void>, options: ConsumeOptions): Closer;
   /**
    * Calls the handler with the id of each run that has unreported events; many events make one call. There is one call
@@ -100,9 +124,9 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   consumeReports(handler: (runId: string) => Promise<void>, options: ReportOptions): Closer;
   /** References to the Slack messages of each run. */
   messageRefs: MessageRefs;
-  /** Redis's clock, which all processes share; epoch ms. */
+  /** The time by Redis's clock, in epoch ms. All processes share that clock. */
   nowMs(): number;
-  /** Resolves when Redis answers PING; for /readyz. */
+  /** Resolves when Redis answers PING. The endpoint /readyz uses it. */
   ping(): Promise<void>;
   close(): Promise<void>;
 }
@@ -111,15 +135,15 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
 export interface EngineOptions {
   endpoint: RedisEndpoint;
   prefix: string;
-  /** Interval between sweeps for missed work (reports here, runs in the worker), ms. */
+  /** The interval between sweeps for missed work, in ms. A bot sweeps for reports, and a worker sweeps for runs. */
   sweepMs: number;
   /** Called with every failure that will be retried later. */
   warn: (what: string, error: unknown) => void;
-  /** Encrypts the secrets of one-time codes; left out where none are checked. */
+  /** The key that encrypts the secrets of one-time codes. A process that checks no codes doesn't need it. */
   totpKey?: Secret | undefined;
 }
 
-/** The store and queues behind an engine; the worker opens its own. */
+/** The store and the queues behind an engine. A worker opens its own Base. */
 export interface Base {
   store: LogStore;
   queues: Queues;
@@ -259,13 +283,13 @@ export function openEngine(options: EngineOptions, base = openBase(options)): En
  * Redis must not look like an empty list.
  */
 function skipUnreadable(error: unknown, warn: EngineOptions['warn']): void {
-  // It has expired since it was listed.
+  // The run has expired since it was listed.
   if (error instanceof CommandError) return;
   if (!(error instanceof DefectError)) throw error;
   warn('could not read a run', error);
 }
 
-/** People's decisions. */
+/** The methods that record people's decisions. */
 function decisionMethods(
   { store, queues }: Base,
   warn: EngineOptions['warn'],
@@ -278,7 +302,8 @@ function decisionMethods(
     const state = await idempotency.rememberRefusal(decision.interaction, () =>
       log.append((newest) => {
         const event = propose(newest);
-        // It was refused the first time: it must not decide something that the person had not seen then.
+        // The interaction was refused when it first arrived. Its repetition must not decide something that the person
+        // had not seen.
         if (event !== undefined && isKnown) throw staleInteraction();
         return event;
       }),

@@ -9,12 +9,12 @@ import type { LogStore } from './store/run-log.ts';
 
 interface InstallationParts {
   store: LogStore;
-  /** Holds the installation ID; left out: only this process remembers it. */
+  /** The file with the installation ID. Without it, only this process remembers the ID. */
   file: string | undefined;
   warn: (what: string, error: unknown) => void;
 }
 
-/** Undefined before the first start. */
+/** Reads the installation ID from its file. Returns undefined before the first start. */
 async function readId(file: string): Promise<string | undefined> {
   try {
     return (await readFile(file, 'utf8')).trim();
@@ -30,14 +30,17 @@ async function writeId(file: string, id: string): Promise<void> {
   await writeAtomically(file, `${id}\n`, { mode: 0o600 });
 }
 
-/** A new worker takes the ID of the others. Redis gets it before the file, so a crash in between looks like no loss. */
+/**
+ * Loads or creates the installation ID. A new worker takes the ID of the other workers. Redis gets the ID before the
+ * file does, so that a crash in between doesn't look like a loss of data.
+ */
 async function loadId({ store: { redis, keys }, file, warn }: InstallationParts): Promise<string> {
   const saved = file === undefined ? undefined : await readId(file);
   if (saved !== undefined) return saved;
   const { installationIds } = keys;
   const id = (await redis.srandmember(installationIds)) ?? randomUUID();
   await redis.sadd(installationIds, id);
-  // A full disk must not keep the worker from reporting it.
+  // The worker starts even if its disk is full, so that it can report the full disk.
   if (file !== undefined) await writeId(file, id).catch((error: unknown) => warn(`could not write ${file}`, error));
   return id;
 }

@@ -18,7 +18,10 @@ export interface StateCopy {
 
 const REASON = 'KeyBuzz was restored from a backup';
 
-/** Such a run may have finished long ago, so it must not be resumed. Returns their IDs. */
+/**
+ * Abandons the runs that were open at the time of the backup, and returns their IDs. Such a run may have finished long
+ * ago, so it must not be resumed.
+ */
 async function abandonOpenRuns(store: LogStore): Promise<string[]> {
   const { redis, prefix } = store;
   const locks = openLocks(redis, prefix);
@@ -43,13 +46,16 @@ async function abandonOpenRuns(store: LogStore): Promise<string[]> {
   return runIds;
 }
 
-/** All or none. Commands that were waiting in their queue stay behind: one could be `unfreeze`. */
+/**
+ * Copies all keys in one transaction. Commands that were waiting in their queue are not copied, because one of them
+ * could be `unfreeze`.
+ */
 async function copyKeys(from: Redis, to: Redis, prefix: string): Promise<void> {
   const keys = (await from.keys(`{${prefix}}:*`)).filter((key) => !key.startsWith(`{${prefix}}:interaction:`));
   const transaction = to.multi();
   await inBatches(keys, async (key) => {
     const [value, lifetimeMs] = await Promise.all([from.dumpBuffer(key), from.pttl(key)]);
-    // -1: it never expires.
+    // A lifetime of -1 means that the key never expires.
     if (lifetimeMs > 0 || lifetimeMs === -1) transaction.restore(key, Math.max(0, lifetimeMs), value);
   });
   const execute = async () => {

@@ -33,33 +33,36 @@ export interface WorkerSettings extends Pick<WorkerContext, 'stepKinds' | 'trace
   knownHostsFile: string;
   userKnownHostsFile?: string | undefined;
   credentialsDirectory: string;
-  /** Holds the installation ID. Left out: a loss of Redis's data is only noticed while this worker runs. */
+  /** The file with the installation ID. Without it, a loss of Redis's data is only noticed while this worker runs. */
   installationFile?: string;
-  /** Those of its configuration, which are redacted in what hosts print. */
+  /** The secrets in the worker's configuration. They are redacted in the output of hosts. */
   secrets?: readonly Secret[];
-  /** Has the credentials files of the running fleet, for `adopt`. */
+  /** The directory from which `adopt` imports the credentials of the running fleet. */
   importDirectory?: string;
   /** Without a token nothing at Hetzner is read or changed. */
   hcloud?: { token: Secret | undefined; endpoint: string; pace?: typeof HETZNER_PACE };
   leaseMs: number;
   sweepMs: number;
-  /** A host that is unreachable for this long makes its work `unknown`, ms. */
+  /** If a host is unreachable for this many ms, the outcome of its work is `unknown`. */
   unreachableMs: number;
-  /** The policy's freeze window that is active at this time (epoch ms). Left out: there are no windows. */
+  /**
+   * Returns the policy's freeze window that is active at a time in epoch ms. Without this function, there are no
+   * windows.
+   */
   window?: (nowMs: number) => ChangeFreeze | undefined;
   warn: (what: string, error: unknown) => void;
 }
 
 export interface StartedWorker {
-  /** Resolves when Redis answers; for /readyz. */
+  /** Resolves when Redis answers. The endpoint /readyz uses it. */
   ping(): Promise<void>;
   close: Closer;
 }
 
-/** Runs a worker advances at the same time. Each spends most of its time waiting for hosts. */
+/** A worker advances this many runs at the same time. Each run spends most of its time waiting for hosts. */
 const RUNS_AT_ONCE = 20;
 
-/** Hetzner's slow actions take minutes. */
+/** How often Hetzner's API is polled, and for how long. Its slowest actions take minutes. */
 const HETZNER_PACE = { retryMs: 500, pollMs: 500, apiTimeoutMs: 120_000 };
 
 function openProject(hcloud: WorkerSettings['hcloud'], store: LogStore) {
@@ -68,7 +71,10 @@ function openProject(hcloud: WorkerSettings['hcloud'], store: LogStore) {
   return openHetzner({ token, endpoint, ...pace, announce: (request) => saveActionRequest(store, request) });
 }
 
-/** An invalid file is only a warning: it must not keep the worker from the other modules. */
+/**
+ * Loads the credentials of all modules. An invalid file only causes a warning, so that the worker can still serve the
+ * other modules.
+ */
 async function openCheckedCredentials(settings: WorkerSettings): Promise<Credentials> {
   const { credentialsDirectory, importDirectory, modules, warn } = settings;
   const credentials = openCredentials(credentialsDirectory, importDirectory);
@@ -78,7 +84,10 @@ async function openCheckedCredentials(settings: WorkerSettings): Promise<Credent
   return credentials;
 }
 
-/** Giving up would also end the bot of `keybuzz start`, which tells people that Redis is down. Throws RedisAccessError. */
+/**
+ * Waits until Redis answers. It never gives up, because that would also end the bot of `keybuzz start`, which tells
+ * people that Redis is down. Throws RedisAccessError if Redis refuses the login.
+ */
 async function waitForRedis(redis: Redis, { sweepMs, warn }: WorkerSettings): Promise<void> {
   for (;;) {
     try {

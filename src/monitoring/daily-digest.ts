@@ -18,7 +18,10 @@ const ATTEMPTS = 14;
 /** If the next digest is further away than this, it was scheduled before the clock was set back. */
 const AHEAD_MS_MAX = 2 * DAY_MS;
 
-/** The day whose digest is due now or was due last, `2026-11-28` in its zone. Two hours early counts as due. */
+/**
+ * Returns the day whose digest is due now or was due last, such as `2026-11-28`, in the digest's time zone. A digest
+ * counts as due two hours before its time.
+ */
 export function dueDay(nowMs: number, { at, zone }: DigestTime): string {
   const { time, stamp } = localTime(nowMs + EARLY_MS, zone);
   const day = stamp.slice(0, 10);
@@ -52,7 +55,10 @@ function createScheduling(store: LogStore, time: DigestTime | undefined): () => 
 /** The daily digest's data in KeyBuzz's Redis. */
 export type Digests = ReturnType<typeof openDigests>;
 
-/** Every method throws ExternalError when Redis does not answer. */
+/**
+ * Opens the schedule and the message references of the daily digest. Every method throws ExternalError if Redis doesn't
+ * answer.
+ */
 export function openDigests(store: LogStore, { endpoint, prefix, sweepMs, warn }: EngineOptions) {
   const { clock } = store;
   return {

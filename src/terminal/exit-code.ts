@@ -38,7 +38,7 @@ function isRejected({ approval }: RunState): boolean {
   return approval?.decision === 'rejected' || approval?.decision === 'expired';
 }
 
-/** The exit code that a run means now: only a run that ended well and is healthy gives 0. */
+/** The exit code for a run's current state. It is only 0 if the run has ended well and its result is healthy. */
 export function exitCodeOfRun(state: RunState): number {
   if (state.status === 'waiting-approval') return isRejected(state) ? EXIT.refused : EXIT.waiting;
   switch (state.ending?.ending) {

@@ -37,7 +37,7 @@ function stepLines(before: StepState | undefined, after: StepState, style: Style
   ];
 }
 
-/** The hosts of a rolling run whose turn has ended since the last state, each on a line. */
+/** Returns a line for each host of a rolling run whose turn has ended between the two states. */
 function turnLines(before: RunState, after: RunState, style: Style): string[] {
   const earlier = listTurns(before);
   return listTurns(after).flatMap(({ host, status, problem }, at) => {

@@ -124,7 +124,7 @@ async function runJson(terminal: Terminal, options: Options): Promise<number> {
   }
 }
 
-/** The reply as lines; none if the answer follows with the end of the run. */
+/** Formats a reply as lines. There are no lines if the answer will follow when the run ends. */
 function replyLines(reply: Reply, terminal: Terminal, { isDetached, withDiff }: Options): string[] {
   const { style, findApprovers } = terminal;
   if (reply.kind === 'audit-export') {

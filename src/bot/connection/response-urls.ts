@@ -3,10 +3,13 @@ import type { Clock } from '../../core/clock.ts';
 
 /** Slack accepts a response_url for 30 min and up to 5 times. We use each URL for one answer. */
 const LIFETIME_MS = 30 * 60_000;
-/** Above it the oldest are forgotten: the answer then goes by chat.postEphemeral. */
+/** Above this number, the oldest URLs are forgotten. Their answers are then sent with chat.postEphemeral. */
 const REMEMBERED_MAX = 2000;
 
-/** Where an interaction can be answered, kept in the process that received it. They are secrets: never logged or stored. */
+/**
+ * The response URLs of the interactions that this process has received. The URLs are secrets, so they are never logged
+ * or stored.
+ */
 export interface ResponseUrls {
   remember(key: string, responseUrl: string): void;
   take(key: string): string | undefined;
@@ -26,7 +29,10 @@ export function createResponseUrls(clock: Clock): ResponseUrls {
   };
 }
 
-/** A payload's response_url if it leads to Slack, else empty: a forged one must not make the bot post elsewhere. */
+/**
+ * Returns a payload's response_url if it leads to Slack, and otherwise an empty string. A forged URL must not make the
+ * bot post elsewhere.
+ */
 export function slackUrl(url: unknown, apiUrl: string): string {
   if (typeof url !== 'string' || !URL.canParse(url)) return '';
   const [given, api] = [new URL(url), new URL(apiUrl)];

@@ -10,9 +10,12 @@ export interface Click {
   userId: string;
   teamId: string;
   channel: string;
-  /** What the button is about, such as `<run>` or `<run> <approval>`; empty when it can't be one of ours. */
+  /**
+   * What the button is about, such as `<run>` or `<run> <approval>`. It is empty if the value can't be from one of our
+   * buttons.
+   */
   value: string;
-  /** Only this person sees the message with the button. */
+  /** True if only this person sees the message with the button. */
   isPrivate: boolean;
   responseUrl: string;
 }

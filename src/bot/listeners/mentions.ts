@@ -12,7 +12,7 @@ const Mention = z.object({
   event_id: z.string().min(1),
   team_id: z.string().default(''),
   event: z.object({
-    /** Missing when no person wrote it. */
+    /** The author's user ID. It is missing if no person has written the message. */
     user: z.string().optional(),
     bot_id: z.string().optional(),
     subtype: z.string().optional(),
@@ -21,17 +21,23 @@ const Mention = z.object({
     channel: z.string(),
     ts: z.string(),
     thread_ts: z.string().optional(),
-    /** The author's workspace: another one in a shared channel. */
+    /** The author's workspace. In a shared channel, it may differ from the bot's workspace. */
     user_team: z.string().optional(),
     team: z.string().optional(),
   }),
 });
 type Mention = z.infer<typeof Mention>;
 
-/** `<@U0KEYBUZZ> status`, `<@U0KEYBUZZ|keybuzz>: status` or `*<@U0KEYBUZZ> status*`; not quoted or struck out. */
+/**
+ * Matches a message that addresses a user, such as `<@U0KEYBUZZ> status`, `<@U0KEYBUZZ|keybuzz>: status` or
+ * `*<@U0KEYBUZZ> status*`. It doesn't match a message that is quoted or struck out.
+ */
 const ADDRESSED = /^([`*_]*)\s*<@([UW][A-Z0-9]{2,20})(?:\|[^<>]*)?>(?:[,:]?([`*_]+)(?=[\s,:]|$))?[\s,:]*/;
 
-/** The command in a message that begins with our name; undefined: the message only mentions us. */
+/**
+ * Returns the command in a message that begins with the bot's name. Returns undefined if the message only mentions the
+ * bot.
+ */
 function commandIn({ event }: Mention, botUserId: string): string | undefined {
   const text = event.text.replace(/\p{Cf}/gu, '').trim();
   const [address = '', opened = '', id, closed = ''] = ADDRESSED.exec(text) ?? [];
@@ -41,13 +47,16 @@ function commandIn({ event }: Mention, botUserId: string): string | undefined {
   return marks + text.slice(address.length) || 'help';
 }
 
-/** True when a person has just written it. An edited message comes again with another event id, and must not run again. */
+/**
+ * True if a person has just written the message. An edited message arrives again with another event ID, and must not
+ * run again.
+ */
 function isNewFromPerson({ event: { user, bot_id, subtype, edited } }: Mention): boolean {
   const isBot = user === undefined || bot_id !== undefined || subtype === 'bot_message';
   return !isBot && edited === undefined && subtype !== 'message_changed';
 }
 
-/** Replies visibly only to the person. */
+/** Sends a reply that only the author of the mention sees. */
 async function reply(context: ListenerContext, { event }: Mention, text: string): Promise<void> {
   const { channel, user = '', thread_ts: threadTs } = event;
   await deliverNow(context, [{ kind: 'ephemeral', channel, user, threadTs }], { title: quoted(text) }).catch(
@@ -57,7 +66,10 @@ async function reply(context: ListenerContext, { event }: Mention, text: string)
 
 const LATER = 'Your message is delivered again within minutes. Check `runs` before you repeat it.';
 
-/** Throws ExternalError when that fails: Slack then delivers the event again, and its id is recorded only once. */
+/**
+ * Stores the command of a mention. If that fails, it throws ExternalError, and Slack delivers the event again. The
+ * event's ID ensures that the command is stored only once.
+ */
 async function recordMention(
   parts: ListenerContext,
   mention: Mention,
@@ -80,7 +92,7 @@ async function recordMention(
   });
 }
 
-/** `@KeyBuzz <command>`, also in threads; the answer and the report then go there. */
+/** Listens to `@KeyBuzz <command>`. The answer and the run's report go to the thread of the mention. */
 export function listenToMentions(app: App, parts: ListenerContext): void {
   app.event('app_mention', async ({ body, context }) => {
     const parsed = Mention.safeParse(body);

@@ -23,10 +23,10 @@ export interface InteractionParts extends DeliveryParts {
   responseUrls: ResponseUrls;
 }
 
-/** Bridges a short outage of Redis, so that the person gets an answer instead of an error. */
+/** A command is tried this often, so that the person gets an answer despite a short outage of Redis. */
 const ATTEMPTS = 3;
 const PAUSE_MS = 1000;
-/** Phones turn `--` into a long dash. */
+/** Matches `--code` with its value. It also matches a long dash, because phones turn `--` into one. */
 const CODE_FLAG = /\s[`*_]*\p{Dash}{1,2}code[\s=]+\S+/giu;
 
 /**
@@ -68,7 +68,7 @@ async function assertOwnButton({ engine, logger }: InteractionParts, { isClick, 
   if (isClick !== true || channel === '' || runId === undefined) return;
   const reported = await findRunChannel(engine, runId, (await engine.run(runId)).origin.channel);
   if (reported === '' || reported === channel) return;
-  // The bot can't write to the audit log.
+  // The refusal is only logged, because the bot may not write to the audit log.
   logger.warn({ user: userId, run: runId, channel }, 'forged click refused');
   throw new RefusedError(`Run ${runId} isn't reported in this channel.`, {
     code: 'KEYBUZZ_CLICK_FOREIGN',
@@ -112,8 +112,8 @@ function reportWait(parts: InteractionParts, interaction: Interaction): void {
 }
 
 /**
- * Undefined when there is nothing to say. Throws only ExternalError, or because the bot stops. It can then be repeated:
- * everything here is idempotent by the interaction's key.
+ * Has a worker execute the command, and returns the answer, or undefined if no answer is needed. It only throws
+ * ExternalError, or because the bot stops. It is safe to repeat, because the interaction's key makes it idempotent.
  */
 async function answerOnce(parts: InteractionParts, interaction: Interaction): Promise<Message | undefined> {
   const { engine, execute, logger, workspace, clock, signal } = parts;
@@ -157,7 +157,10 @@ async function answer(parts: InteractionParts, interaction: Interaction): Promis
   }
 }
 
-/** The channel to answer in: that of the interaction, or where the run it names is reported (a form has no channel). */
+/**
+ * Finds the channel to answer in. A form has no channel, so its answer goes to the channel in which its run is
+ * reported.
+ */
 async function channelFor({ engine }: InteractionParts, { channel, text }: Interaction): Promise<string> {
   if (channel !== '') return channel;
   const [, runId = ''] = text.split(' ');
@@ -192,7 +195,10 @@ async function respond(parts: InteractionParts, interaction: Interaction, messag
   await tell(parts, [...inChannel, directMessage(user)], message);
 }
 
-/** The handler for `engine.consumeInteractions`: has a worker execute a command, and shows the answer only to the person. */
+/**
+ * Creates the handler for `engine.consumeInteractions`. The handler has a worker execute a command, and shows the
+ * answer only to the person who typed it.
+ */
 export function createInteractionHandler(parts: InteractionParts): (interaction: Interaction) => Promise<void> {
   return async (interaction) => {
     if (isExpired(interaction, parts.clock)) {

@@ -37,7 +37,10 @@ function cutMiddle(text: string, bytesMax: number): string {
 const fileName = ({ plan, runId }: RunState, ending: string): string =>
   `${plan.title.replace(/[^a-z0-9]+/gi, '-').slice(0, 60)}-${runId}${ending}`;
 
-/** The diffs of a plan: `deploy-redis-gomaz-zihos.diff`. `suffix` tells the later plans of a run apart. */
+/**
+ * The file with the diffs of a plan, such as `deploy-redis-gomaz-zihos.diff`. `suffix` tells the later plans of a run
+ * apart.
+ */
 export function planFile(state: RunState, suffix: string): Attachment {
   return {
     name: fileName(state, `${suffix}.diff`),
@@ -71,7 +74,7 @@ async function readLog(engine: Pick<Engine, 'output'>, state: RunState): Promise
   return clean(`${[...parts, '', `Newest hash of the log: ${head}`].join('\n')}\n`);
 }
 
-/** The log of a run that has ended: `deploy-redis-gomaz-zihos.log`. */
+/** The file with the log of an ended run, such as `deploy-redis-gomaz-zihos.log`. */
 export function logFile(state: RunState): Attachment {
   return { name: fileName(state, '.log'), read: (engine) => readLog(engine, state) };
 }

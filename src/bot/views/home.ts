@@ -16,13 +16,13 @@ export const HOME_ACTION_IDS = {
   review: 'keybuzz_home_review',
 } as const;
 
-/** A run and the address of its message; empty when it has none. */
+/** A run and the URL of its message. The URL is empty if the run has no message. */
 export interface LinkedRun {
   run: RunState;
   link: string;
 }
 
-/** Everything one person's home tab is drawn from: nothing that they couldn't ask for. */
+/** The data of one person's home tab. It contains nothing that the person couldn't get with a command. */
 export interface Home {
   /** Runs that wait for this person's approval, and paused runs that they may see. */
   waiting: LinkedRun[];
@@ -30,15 +30,15 @@ export interface Home {
   alerts: SubjectState[];
   services: ModuleStatus[];
   lastChange: LinkedRun | undefined;
-  /** What they may do at all. */
+  /** Which buttons the person gets. */
   may: { deploy: boolean; failover: boolean; acknowledge: boolean };
-  /** How they can be added to policy.yaml; left out: they are in it. */
+  /** How the person can be added to policy.yaml. It is undefined if the policy already lists the person. */
   howToBeMapped?: string | undefined;
 }
 
 const header = (text: string): KnownBlock => ({ type: 'header', text: plain(text, 150) });
 
-/** Rows that wait for the person; the button leads to the question in its thread. */
+/** The row of a run that waits for the person. Its button leads to the question in the run's thread. */
 function waitingRow({ run, link: url }: LinkedRun): SectionBlock {
   const isPaused = run.status === 'paused';
   const { noun } = viewRun(run).words;
@@ -102,7 +102,7 @@ function actions({ may }: Home): ActionsBlock {
   };
 }
 
-/** One person's home tab: what needs them first, and no empty sections. */
+/** Draws one person's home tab. What needs the person comes first, and empty sections are left out. */
 export function homeView(home: Home): HomeView {
   const { waiting, alerts, lastChange, howToBeMapped, may } = home;
   const needs = [...waiting.map(waitingRow), ...alerts.flatMap((alert) => alertRow(alert, may.acknowledge))].slice(

@@ -38,14 +38,14 @@ function field(id: string, label: string, element: InputBlock['element'], hint?:
 export const RUN_MODAL = { callback: 'keybuzz_home_run', module: 'module', how: 'how' } as const;
 export type RunKind = 'deploy' | 'failover';
 
-/** What a deploy may be asked for: to show only what it would change, or to do it after approval. */
+/** The choices in the deploy form. A deploy either only shows its plan, or applies the plan after approval. */
 const HOW_LABELS = { plan: 'Plan only', run: 'Plan, then apply after approval' } as const;
 
 function option(text: string, value: string): PlainTextOption {
   return { text: plain(text, 75), value };
 }
 
-/** A field to choose a module from; at most the hundred that Slack takes. */
+/** The field in which a person chooses a module. Slack accepts at most 100 options. */
 function moduleField(names: readonly string[]): InputBlock {
   return field(
     RUN_MODAL.module,
@@ -68,7 +68,10 @@ function howField(): InputBlock {
   });
 }
 
-/** Asks what to deploy or fail over. `kind` is all it carries: who may do it is decided when the answer comes. */
+/**
+ * The form that asks what to deploy or fail over. It carries only `kind`, because rights are checked when the form is
+ * submitted.
+ */
 export function runModal(kind: RunKind, modules: readonly string[]): ModalView {
   return form({
     callback: RUN_MODAL.callback,
@@ -79,7 +82,10 @@ export function runModal(kind: RunKind, modules: readonly string[]): ModalView {
   });
 }
 
-/** The command that a filled-in form stands for; a sentence for the person, and the field it is about, when it can't be. */
+/**
+ * Turns a submitted deploy or failover form into a command. If the form is invalid, it returns the problem and its
+ * field.
+ */
 export function readRunForm(
   kind: string,
   given: { module: string; how: string },
@@ -94,10 +100,13 @@ export function readRunForm(
 
 export const REJECT_MODAL = { callback: 'keybuzz_reject_reason', reason: 'reason' } as const;
 
-/** A command has room for so much of a reason. */
+/** The length of the longest reason that fits in a command. */
 export const REASON_CHARS_MAX = 1500;
 
-/** Asks why. `runId` is all it carries: who may reject is decided when the answer comes. */
+/**
+ * The form that asks why a run is rejected. It carries only `runId`, because rights are checked when the form is
+ * submitted.
+ */
 export function rejectModal(runId: string): ModalView {
   return form({
     callback: REJECT_MODAL.callback,
@@ -128,7 +137,10 @@ export const SILENCE_MODAL = {
 
 const SILENCE_REASON_CHARS_MAX = 500;
 
-/** Asks until when, and why. `alert` is all it carries: who may silence is decided when the answer comes. */
+/**
+ * The form that asks for the end and the reason of a silence. It carries only `alert`, because rights are checked when
+ * the form is submitted.
+ */
 export function silenceModal(alert: string, nowMs: number): ModalView {
   return form({
     callback: SILENCE_MODAL.callback,
@@ -153,7 +165,7 @@ export function silenceModal(alert: string, nowMs: number): ModalView {
   });
 }
 
-/** The command that a filled-in form stands for; a sentence for the person when it can't be. */
+/** Turns a submitted silence form into a command. If the form is invalid, it returns the problem. */
 export function readSilenceForm(
   alert: string,
   given: { untilSeconds: number; reason: string },
@@ -168,7 +180,7 @@ export function readSilenceForm(
   return { command: `silence ${alert} ${until} ${reason}`.trim() };
 }
 
-/** A message to read, such as a plan or all checks of a module. */
+/** Shows a message in a dialog, such as a plan or all checks of a module. */
 export function messageModal(title: string, message: Message): ModalView {
   return { type: 'modal', title: plain(title, 24), close: plain('Close', 24), blocks: slackMessage(message).blocks };
 }
@@ -176,8 +188,8 @@ export function messageModal(title: string, message: Message): ModalView {
 export const CONFIRM_MODAL = { callback: 'keybuzz_confirm', name: 'name', code: 'code' } as const;
 
 /**
- * Confirms an approval: with the name of what a destructive run is about, and with a one-time code if the policy wants
- * one. `value` is the button's own, `<run> <approval>`.
+ * The form that confirms an approval. It asks for the name of what a destructive run is about, and for a one-time code
+ * if the policy requires one. `value` is the value of the clicked button, `<run> <approval>`.
  */
 export function confirmModal(
   value: string,

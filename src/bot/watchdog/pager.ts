@@ -20,7 +20,7 @@ export interface PagerParts {
   engine: Pick<MonitoredEngine, 'alerts' | 'throttle' | 'nowMs'>;
   paging: BotConfig['paging'];
   rules: () => AlertRules;
-  /** Empty until Slack was reached. */
+  /** Returns the URL of the Slack workspace. It is empty until the bot has reached Slack. */
   workspaceUrl: () => string;
   redact: Redact;
   logger: Logger;
@@ -28,7 +28,10 @@ export interface PagerParts {
   monotonicMs: () => number;
 }
 
-/** Returns a function that posts to the URL once an interval over all bots, and sooner after a failure. */
+/**
+ * Returns a function that posts to the URL. All bots together post at most once in each interval, but a failed post is
+ * retried sooner.
+ */
 function createSender(parts: PagerParts, url: Secret, everyMs: number): (text: string) => Promise<void> {
   const { engine, logger, monotonicMs } = parts;
   const { name: variable } = url;
@@ -47,7 +50,10 @@ function createSender(parts: PagerParts, url: Secret, everyMs: number): (text: s
   };
 }
 
-/** False when nothing is monitored: an emptied Redis without a worker looks just like that. */
+/**
+ * True if every monitored module has recent results. It is false if nothing is monitored, because that is how an
+ * emptied Redis without a worker looks.
+ */
 async function isMonitoring({ engine }: PagerParts): Promise<boolean> {
   const [monitored, latestResults] = await Promise.all([engine.alerts.monitored(), engine.alerts.latestResults()]);
   return monitored.length > 0 && monitored.every((one) => isRecent(one, latestResults, engine.nowMs()));
@@ -62,8 +68,8 @@ async function buildPage({ engine, workspaceUrl, redact }: PagerParts, due: read
 }
 
 /**
- * Returns a function that sends the current state: a page while an alert is due, otherwise a heartbeat while monitoring
- * works. If a page is lost, the missing heartbeat wakes somebody. It throws ExternalError when Redis is unreachable.
+ * Returns a function that sends a page while an alert is due, and otherwise a heartbeat while monitoring works. If a
+ * page is lost, the missing heartbeat still wakes somebody. The function throws ExternalError if Redis is unreachable.
  */
 export function createPager(parts: PagerParts): () => Promise<void> {
   const { engine, rules } = parts;

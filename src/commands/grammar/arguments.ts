@@ -25,7 +25,7 @@ export interface KnownNames {
   /** Hosts of other environments, which only filters accept. */
   otherHosts: readonly Host[];
   modules: readonly string[];
-  /** Modules by their other names. */
+  /** Maps each alias of a module to the module's name. */
   aliases?: ReadonlyMap<string, string>;
   locks: readonly string[];
   /** The full names of the apps that were last seen. */
@@ -72,7 +72,7 @@ function readManagedHost(word: string, names: KnownNames): string {
   throw usageError(`KeyBuzz doesn't manage ${name}: it belongs to ${other.env}.`, fix);
 }
 
-/** One filter in the form that `parseFilter` reads: `role=db`, or a host's name. */
+/** Normalises one filter into the form that `parseFilter` reads, which is `role=db` or a host's name. */
 function readFilter(text: string, names: KnownNames): string {
   const [, typed = '', value = ''] = /^([^=]*)=(.*)$/.exec(text) ?? [];
   if (typed === '' || ['host', 'name'].includes(typed.toLowerCase())) {
@@ -105,10 +105,13 @@ export function isKnownApp(word: string, apps: readonly string[]): boolean {
   return apps.some((app) => app === word || app.endsWith(`/${word}`));
 }
 
-/** Every name this short is near that of some module. */
+/** A name of this length always resembles some module's name, so it is never taken for a typo. */
 const SHORT_NAME_LENGTH = 3;
 
-/** Modules and hosts win. Once a cluster is known, any word that is no typo of theirs may be an app that is new. */
+/**
+ * True if a word means an app. The names of modules and hosts take precedence. Once any app is known, a word that is
+ * not a typo of a module or host may be a new app.
+ */
 function meansApp({ kind }: Parameter, word: string, names: KnownNames): boolean {
   const { modules, apps = [] } = names;
   if (word.includes('/')) return true;
@@ -132,7 +135,7 @@ export function readOne(
   spec: Spec,
 ): string {
   const isModule = MODULE_KINDS.includes(parameter.kind) || isSource(parameter);
-  // An app's own name wins over a module's other name.
+  // An app's name takes precedence over a module's alias.
   const isApp = parameter.takesApp === true && isKnownApp(text.toLowerCase(), names.apps ?? []);
   const word = (isModule && !isApp ? names.aliases?.get(text.toLowerCase()) : undefined) ?? text;
   if (parameter.takesApp === true && meansApp(parameter, word.toLowerCase(), names)) return readApp(word);
@@ -177,7 +180,10 @@ export function missing(parameter: Parameter, { modules, locks }: KnownNames, sp
   return usageError(`\`${spec.name}\` needs ${parameter.summary}.`, choice);
 }
 
-/** Parses a command's words by its spec; `text` is the normalised text they came from. Throws CommandError. */
+/**
+ * Parses a command's words according to its spec. `text` is the normalised text that the words came from. Throws
+ * CommandError.
+ */
 export function readArguments(spec: Spec, words: Word[], text: string, known: Known): Values {
   const parameters = Object.entries(spec.parameters);
   const hasText = parameters.some(([, { kind }]) => kind === 'text');
@@ -212,7 +218,7 @@ function hasOmittedBefore({ parameters }: Spec, name: string, values: Values): b
 
 const LIMIT_MAX = 50;
 
-/** Free text up to the end of the line, as typed; quotes around all of it are dropped. */
+/** Returns the free text up to the end of the line, as it was typed. Quotes around the whole text are removed. */
 function readText(words: readonly Word[], text: string): string {
   const [first] = words;
   if (first === undefined) return '';
@@ -220,7 +226,10 @@ function readText(words: readonly Word[], text: string): string {
   return text.slice(first.at).trim();
 }
 
-/** The verb's flag in this word; undefined for quoted words and anything else. */
+/**
+ * Returns the verb's flag that this word names. Returns undefined for a quoted word, and for a word that is not such a
+ * flag.
+ */
 function flagIn(spec: Spec, word: Word | undefined): (Flag & { name: string }) | undefined {
   if (word === undefined || word.isQuoted || !word.text.startsWith('--')) return undefined;
   const name = (word.text.slice(2).split('=')[0] ?? '').toLowerCase();
@@ -228,16 +237,16 @@ function flagIn(spec: Spec, word: Word | undefined): (Flag & { name: string }) |
   return flag === undefined ? undefined : { ...flag, name };
 }
 
-/** The value after the `=` of a flag; undefined without one. */
+/** Returns the value after the `=` of a flag, or undefined if the word has no `=`. */
 function inlineValue(word: Word): string | undefined {
   const sign = word.text.indexOf('=');
   return sign < 0 ? undefined : word.text.slice(sign + 1);
 }
 
 /**
- * A flag's reason: quoted text, which more flags may follow, or else everything up to the end of the line. A flag
- * inside it is an error: it may or may not be part of the text, and no one-time code belongs there. `taken`: how many
- * words of `after`.
+ * Reads the reason after a flag. The reason is either quoted text, which more flags may follow, or the rest of the
+ * line. A flag inside the reason is an error, because it is ambiguous and could store a one-time code as text. `taken`
+ * is the number of words that were used from `after`.
  */
 function readReason(
   spec: Spec,

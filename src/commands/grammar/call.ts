@@ -9,7 +9,7 @@ import { joinWords } from './tokenizer.ts';
 /** A command as data: no value can turn into a flag or another argument. */
 export interface Call {
   verb: string;
-  /** By name of parameter and flag. */
+  /** The values, by the name of their parameter or flag. */
   arguments: Readonly<Record<string, string | number | boolean | undefined>>;
 }
 

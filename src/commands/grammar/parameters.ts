@@ -25,7 +25,7 @@ export const SOURCE: Parameter = {
   takesHost: true,
   summary: 'a source of backups, such as postgresql',
 };
-/** Also true for `source|all`. */
+/** True for a parameter that takes a backup source, including `source|all`. */
 export const isSource = ({ name }: Parameter): boolean => name.startsWith(SOURCE.name);
 export const RUN: Parameter = { name: 'run', kind: 'run', summary: 'a run ID such as lusab-babad' };
 export const LOCK: Parameter = { name: 'lock', kind: 'lock', summary: 'the name of a lock' };
@@ -46,7 +46,7 @@ export const ALL_PACKAGES = {
   summary: 'update every package, not only those with a security update',
 } as const satisfies Flag;
 
-/** For commands that may need a one-time code. */
+/** The flag `--code`, for commands that may need a one-time code. */
 export const CODE = {
   kind: 'word',
   isSecret: true,
@@ -60,7 +60,7 @@ const BREAK_GLASS = {
   summary: 'run without approval, even during a freeze; needs a reason, and a review afterwards',
 } as const satisfies Flag;
 
-/** Flags of commands that change hosts and may be needed alone at night. */
+/** The flags of a command that changes hosts, and that a person may need when no approver is awake. */
 export const BREAK_GLASS_FLAGS = { code: CODE, 'break-glass': BREAK_GLASS } as const;
 
 /** The fix for an invalid command if there is no better advice: "Usage: cancel <run>". */
@@ -73,14 +73,20 @@ export function shown(word: string): string {
   return `\`${word.slice(0, 60).replaceAll('`', "'")}\``;
 }
 
-/** A run id as people paste it: in any case, with punctuation or backticks around it. */
+/**
+ * Reads a run ID as people paste it, in upper or lower case and with punctuation or backticks around it. Throws
+ * CommandError.
+ */
 export function readRun(word: string): string {
   const id = word.toLowerCase().replace(/^[^a-z0-9]+|[^a-z0-9]+$/g, '');
   if (/^[a-z0-9-]{1,40}$/.test(id)) return id;
   throw usageError(`${shown(word)} is not a run ID.`, 'Type `runs` to list them.');
 }
 
-/** The name of an alert or of its subject. Only the form is checked; the lookup shows whether it exists. */
+/**
+ * Reads the name of an alert or of its subject. It only checks the form, and not whether the alert exists. Throws
+ * CommandError.
+ */
 export function readAlert(word: string): string {
   const name = word.toLowerCase();
   if (/^[a-z0-9][a-z0-9-]{0,50}$/.test(name)) return name;
@@ -92,7 +98,7 @@ export function isWord(word: string): boolean {
   return /^[\w@.:+-]{1,60}$/.test(word);
 }
 
-/** Any word in lower case: a step, a host of a step, a code. */
+/** Reads a single word, such as a step, a host or a code, and returns it in lower case. Throws CommandError. */
 export function readWord(word: string, spec: Spec): string {
   if (isWord(word) && !word.startsWith('-')) return word.toLowerCase();
   throw usageError(`${shown(word)} is not a valid name or code.`, usageOf(spec));
@@ -103,20 +109,26 @@ export function isAppName(word: string): boolean {
   return /^(?:[a-z0-9][a-z0-9-]{0,62}\/)?[a-z0-9][a-z0-9.-]{0,252}$/i.test(word);
 }
 
-/** Only the form is checked; the cluster knows whether it exists. */
+/**
+ * Reads the name of an app. It only checks the form, because only the cluster knows which apps exist. Throws
+ * CommandError.
+ */
 export function readApp(word: string): string {
   if (isAppName(word)) return word.toLowerCase();
   throw usageError(`${shown(word)} is not the name of an app.`, 'Type `apps` to list them.');
 }
 
-/** The tag of an image, in its own case, with or without a digest (github.com/opencontainers/distribution-spec). */
+/**
+ * Reads the tag of an image, with or without a digest, and keeps its case. The syntax is from
+ * github.com/opencontainers/distribution-spec. Throws CommandError.
+ */
 export function readTag(word: string): string {
   if (/^\w[\w.-]{0,127}(?:@sha256:[0-9a-f]{64})?$/.test(word)) return word;
   const fix = "Use a tag such as 1.9, or 1.9@sha256:<64 digits>. A release can't change the image's repository.";
   throw usageError(`${shown(word)} is not a valid tag.`, fix);
 }
 
-/** A time or a duration. */
+/** Reads a time or a duration, such as `2026-11-28T18:00Z` or `30m`. Throws CommandError. */
 export function readUntil(word: string): string {
   const until = word.toLowerCase();
   if (isUntil(until)) return until;
@@ -131,7 +143,10 @@ export function isLogin(word: string): boolean {
   return word.startsWith('login:') && LOGIN.test(word.slice('login:'.length));
 }
 
-/** A person by policy key, Slack user id or login. Only the form is checked; the lookup shows whether they exist. */
+/**
+ * Reads a person's key in the policy, Slack user ID or login. It only checks the form, and not whether the person
+ * exists. Throws CommandError.
+ */
 export function readPerson(word: string): string {
   if (isLogin(word) || /^@?[A-Za-z][A-Za-z0-9-]{0,39}$/.test(word)) return word;
   throw usageError(`${shown(word)} is not a valid person.`, 'Use a key of `people` in policy.yaml, or @name.');

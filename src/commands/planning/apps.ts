@@ -4,8 +4,9 @@ import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
 
 /**
- * Finds the namespace of an app among those that were last seen; the cluster has the last word. For a name that they don't
- * settle, any namespace will do, or none if the policy tells namespaces apart.
+ * Looks an app's namespace up among the apps that were last seen. If that doesn't settle the namespace, the result is
+ * `*`, and the cluster decides later. With `isNamespaceNeeded`, which is for a policy that tells namespaces apart, the
+ * result is empty instead.
  */
 export function locateApp(typed: string, known: readonly string[], isNamespaceNeeded: boolean): AppTarget {
   const [only = '', ...others] = typed.includes('/') ? [typed] : known.filter((app) => splitName(app).name === typed);
@@ -32,12 +33,15 @@ function planOnApp(verb: string, target: AppTarget, steps: Step[], tag = ''): Pl
   return { plan };
 }
 
-/** `status <app>` or `logs <app>`. */
+/** Plans `status <app>` or `logs <app>`. */
 export function planAppRead(verb: 'status' | 'logs', target: AppTarget, { inventory }: PlanSources): PlannedRun {
   return planOnApp(verb, target, [readStep(inventory, target, verb)]);
 }
 
-/** A release, rollback or restart. It checks no module first: it may be the fix. */
+/**
+ * Plans a release, rollback or restart of an app. The plan has no preflight checks, because the release may be the fix
+ * for a failing check.
+ */
 export function planRelease(request: ReleaseRequest, target: AppTarget, { inventory }: PlanSources): PlannedRun {
   return planOnApp(request.verb, target, releaseSteps(inventory, target, request), request.tag);
 }

@@ -30,14 +30,14 @@ export function planHostStatus(host: string, sources: PlanSources, isAllowed: (p
     .filter((module) => module.name !== BACKUP && !allowed.includes(module))
     .map(({ name }) => name);
 
-  // If they may see nothing of the host, the policy refuses the whole plan.
+  // If the person may see nothing of the host, the plan keeps all modules, so that the policy refuses it.
   const plan = planChecks(allowed.some(({ name }) => name !== BACKUP) ? allowed : related);
   const isOrchestrator = findOrchestrator(inventory)?.name === host;
   const membership = { roles, hidden, isOrchestrator, ...(source && { source }) };
   return { plan: { ...plan, hasIndependentStages: true, membership } };
 }
 
-/** Reads the disk usage of a host; of all hosts when `host` is empty. */
+/** Plans to read the disk usage of a host, or of all hosts if `host` is empty. */
 export function planDisk(host: string): PlannedRun {
   const step = { ...checksStep('checks', 'Check the disks', [], 0), ...(host !== '' && { hosts: [host] }) };
   const command = { title: `disk ${host}`.trim(), verb: 'disk', subject: host || 'all hosts' };

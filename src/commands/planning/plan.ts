@@ -13,7 +13,7 @@ import { planAll, planChecklist, requirementSteps, type PlanSources } from './st
 /** A plan, and whether to apply it. */
 export interface PlannedRun {
   plan: Plan;
-  /** Show what would change and end there. */
+  /** Set if the run only shows what would change. */
   previewOnly?: true;
   /** What the run does, as in "You can't check redis". Default: the command as it was typed. */
   what?: string;
@@ -31,17 +31,19 @@ export type Traits = Pick<Plan, 'isInstallation' | 'isRefusable'>;
 export interface ModuleRequest {
   /** `status`, `plan`, or one of the module's operations. */
   verb: string;
-  /** `all` for `deploy` and `plan`; empty for `validate`: the whole checklist. */
+  /**
+   * The module's name. `deploy` and `plan` also take `all`. For `validate`, an empty name means the whole checklist.
+   */
   module: string;
-  /** Also remove what isn't ours. */
+  /** Set by `--prune`, which also removes what KeyBuzz doesn't manage. */
   prune?: true | undefined;
-  /** Forget an adoption. */
+  /** Set by `--undo`, which forgets an adoption. */
   undo?: true | undefined;
-  /** Why to go ahead although required checks may fail. */
+  /** The person's reason to go ahead even if preflight checks fail. */
   override?: string | undefined;
-  /** Host of the lost primary; it is turned off first. */
+  /** The host of the lost primary in an emergency failover. The run powers this host off first. */
   emergency?: string | undefined;
-  /** The host or slot to repair; empty: whatever a check names. */
+  /** The host or slot to repair. If it is empty, the run repairs what a failed check names. */
   target?: string;
 }
 
@@ -54,7 +56,10 @@ function findModule(name: string, modules: readonly Module[]): Module {
   });
 }
 
-/** The flag that selects another operation of the same verb, after a space; empty without one. */
+/**
+ * Returns the flag that selects another operation of the same verb, with a leading space. It is empty if there is no
+ * such flag.
+ */
 function flagIn({ prune, undo, emergency }: ModuleRequest): string {
   if (emergency !== undefined) return ' --emergency';
   return prune === true ? ' --prune' : undo === true ? ' --undo' : '';
@@ -69,7 +74,10 @@ function unsupportedFlag(request: ModuleRequest): CommandError {
 
 const NOT_OURS = "it was adopted, so KeyBuzz doesn't manage its installation.";
 
-/** CommandError when the module lacks the verb, RefusedError when that is because it was adopted. */
+/**
+ * The error for a verb that the module doesn't support. It is a RefusedError if the reason is that the module was
+ * adopted.
+ */
 function unsupportedVerb(module: Module, verb: string): KeybuzzError {
   const { name, isAdopted } = module;
   const code = 'KEYBUZZ_VERB_NOT_OFFERED';
@@ -99,9 +107,9 @@ function stepsFor(verb: string, request: ModuleRequest, module: Module, sources:
 }
 
 /**
- * The plan for a request. Pure: the same request, modules and inventory give the same plan, and `plan redis` gives
- * exactly the plan of `deploy redis`. Throws CommandError when the module lacks the verb, ConfigError when the
- * inventory lacks hosts.
+ * Builds the plan for a request. The function is pure, so the same request, modules and inventory give the same plan.
+ * `plan redis` gives exactly the plan of `deploy redis`. Throws CommandError if the module lacks the verb, and
+ * ConfigError if the inventory lacks hosts.
  */
 export function planRequest(request: ModuleRequest, sources: PlanSources, traits: Traits = {}): PlannedRun {
   const { verb: requested, override, emergency, target = '' } = request;
@@ -115,7 +123,7 @@ export function planRequest(request: ModuleRequest, sources: PlanSources, traits
   const module = findModule(request.module, modules);
   const verb = requested === 'plan' ? 'deploy' : requested;
   const steps = stepsFor(verb, request, module, sources);
-  // Throws if the inventory lacks them, which the steps of `status` don't notice.
+  // This call throws if the inventory lacks the module's hosts. The steps of `status` would not notice that.
   module.hosts(inventory);
   if (emergency !== undefined) return planEmergency(module, emergency, steps, sources);
   const isRepair = verb === 'deploy' && module.isAdopted === true;
@@ -134,7 +142,10 @@ export function planRequest(request: ModuleRequest, sources: PlanSources, traits
   return { plan, ...preview };
 }
 
-/** The plan that trusts a host's SSH key; for `all`, that of every host that has none, which only the worker knows. */
+/**
+ * Plans to trust a host's SSH key. For `all`, the plan lists every host, because only the worker knows which hosts are
+ * new.
+ */
 export function planEnroll(host: string, { inventory }: Pick<PlanSources, 'inventory'>): PlannedRun {
   const onlyNew = host === ALL;
   const hosts = onlyNew ? inventory.hosts.map(({ name }) => name) : [host];
@@ -163,8 +174,8 @@ export interface Holding {
 }
 
 /**
- * The plan that takes a lock from its holder; `verb` is the policy's name for that. If the holder is a run, the
- * plan concerns everything that this run touches.
+ * Plans to take a lock away from its holder. `verb` is the policy's name for that action. If the holder is a run, the
+ * plan needs the rights for everything that this run touches.
  */
 export function planForceUnlock(verb: string, lock: string, sources: PlanSources, holder?: Holding): PlannedRun {
   const request = requestOnLock(verb, lock, sources);

@@ -7,18 +7,24 @@ import { BOOT_SCRIPT, checksStep, expandTask, type ScriptTask, hetznerStep } fro
 import { locksOn, modulesOn } from './locks.ts';
 import type { PlanSources } from './stages.ts';
 
-/** For the host to stop its services, and for Hetzner to carry out the request. */
+/** How long the host may take to stop its services, and Hetzner to carry out the request. */
 const POWER_TIMEOUT_SECONDS = 600;
 
-/** For the host's modules to recover once it responds again. */
+/** How long the host's modules may take to recover once the host responds again. */
 const RECOVERY_SECONDS = 300;
 
-/** For whoever approves that a host goes down: a line for each module on it, and one for the locks. */
+/**
+ * Tells approvers what is affected if a host goes down. It returns a line for each module on the host, and a line for
+ * the locks.
+ */
 export function describeMembership(host: string, modules: readonly Module[], locks: readonly string[]): string[] {
   return [...modules.map(({ name, title }) => `${host} is part of ${name} (${title})`), `locks: ${locks.join(', ')}`];
 }
 
-/** A module's checks before and after the work. Modules that are checked per host are only checked on this one. */
+/**
+ * Returns the steps that check a module before and after the work. A module whose checks assess each host on its own is
+ * only checked on this host.
+ */
 export function checksAround(module: Module, host: Pick<Host, 'name'>, work: string): { before: Step; after: Step } {
   const { name } = module;
   const scope = { of: name, ...(module.isPerHost === true ? { hosts: [host.name] } : {}) };
@@ -30,10 +36,13 @@ export function checksAround(module: Module, host: Pick<Host, 'name'>, work: str
   };
 }
 
-/** Puts the work of a restart or reboot into the life cycle of the host's nodes: leave, work, rejoin, catch up. */
+/**
+ * Wraps the work of a restart or reboot. Before the work, the host's nodes leave their clusters. Afterwards, they
+ * rejoin and catch up.
+ */
 export function withLifeCycle(work: Step[], restarted: Restarted, sources: PlanSources): Step[] {
   const clusters = modulesOn({ name: restarted.host }, sources).filter((module) => module.cloud === undefined);
-  // Even if the inventory has no hosts for some of the other load balancers.
+  // The load balancers are always included, even if the inventory has no hosts for some of them.
   const balancers = sources.modules.filter((module) => module.cloud !== undefined);
   const listSteps = (part: 'leave' | 'rejoin' | 'catchUp', modules: readonly Module[]) =>
     modules.flatMap((module) =>
@@ -49,7 +58,10 @@ export function withLifeCycle(work: Step[], restarted: Restarted, sources: PlanS
   ];
 }
 
-/** Refuses to reboot a node that an adopted cluster would not survive without, or would not get back. */
+/**
+ * Returns the preflight checks for the reboot of an adopted cluster's node. They refuse the reboot if the cluster would
+ * not survive it, or would not get the node back.
+ */
 export function rebootRequirement({ name, roles, checks, isAdopted }: Module, host: Host): Step[] {
   const isServer = roles?.servers !== undefined && select({ hosts: [host] }, roles.servers.hosts).length > 0;
   const must = listGating(checks, 'reboot');
@@ -58,7 +70,10 @@ export function rebootRequirement({ name, roles, checks, isAdopted }: Module, ho
   return [{ ...step, of: name, isRequirement: true, isStrict: true }];
 }
 
-/** Reboots over SSH. Waiting for the boot is clean-up, so that a resume goes on waiting. */
+/**
+ * Returns the steps of a reboot over SSH. Waiting for the boot is a clean-up step, so that a resumed run keeps waiting
+ * and doesn't reboot again.
+ */
 export function rebootSteps(host: Host): Step[] {
   const { name } = host;
   const base = { name: 'base', inputs: { REBOOT_FILE: '/run/keybuzz-reboot' } };
@@ -103,8 +118,9 @@ function resetSteps({ name, privateIp }: Host, modules: readonly Module[], sourc
 }
 
 /**
- * Plans a reboot; with `isHard` a reset, which also helps a host that hangs or is off. All checks that passed before
- * must pass again afterwards. The run holds the locks of the host's clusters. Throws CommandError for the bot's host.
+ * Plans a reboot. With `isHard`, it plans a reset, which also helps if the host hangs or is off. All checks that passed
+ * before must pass again afterwards. The run holds the locks of the host's clusters. Throws CommandError for the host
+ * on which KeyBuzz runs.
  */
 export function planReboot(
   { host: name, isHard }: { host: string; isHard: boolean },

@@ -14,11 +14,11 @@ import { checksAround, rebootRequirement, rebootSteps, withLifeCycle } from './r
 import { modulesWithRole } from './roles.ts';
 import { planOfStages } from './stages.ts';
 
-/** For a download or an installation; a new kernel with modules that are built on the host takes longest. */
+/** The timeout of a download or an installation. A new kernel takes longest if its modules are built on the host. */
 const PACKAGES_SECONDS = 1800;
 const SERVICES_SECONDS = 900;
 
-/** For the replicas to follow a new primary. */
+/** How long the replicas may take to follow a new primary. */
 const REPLICATION_SECONDS = 300;
 
 const matches = (host: Host, selector: Selector) => select({ hosts: [host] }, selector).length > 0;
@@ -36,7 +36,10 @@ function rebootIfNeeded(host: Host): Step[] {
   }));
 }
 
-/** An installation takes long enough for a cluster to change. Only a replica still passes all checks once it has left. */
+/**
+ * Checks again that the cluster can spare the host, because the cluster may have changed during the installation. The
+ * module's own checks are only required if it has a primary, because only a replica can leave without making them fail.
+ */
 function finalCheck({ name, checks }: Module, host: Host): Step {
   const must = checks.some(({ id }) => id === ONE_PRIMARY) ? listGating(checks, 'restart') : [];
   const step = checksStep(`peers-${name}`, `Check that ${name} can still spare it`, must, REPLICATION_SECONDS);
@@ -59,7 +62,7 @@ function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
       { name: hostServices.name, inputs: { ...inputs, ACTION: id, APPROVED: [] } },
     );
   const clusters = modulesWithRole(host.name, sources).filter((module) => modulesOn(host, sources).includes(module));
-  // Checking base would suppress its alerts for all hosts, for as long as any has its turn.
+  // The module `base` is not checked, because that would suppress its alerts for all hosts while any host has its turn.
   const checks = [...clusters, hostServices].map((module) => checksAround(module, host, 'work'));
   const finalChecks = clusters.filter(({ leave }) => leave !== undefined).map((module) => finalCheck(module, host));
   const forPackages = { onlyFor: 'packages', timeoutSeconds: PACKAGES_SECONDS };
@@ -110,7 +113,7 @@ function planTurns(
       const weight = Math.max(modules.length, alike.length);
       return { host, weight, place: { phase: findPhase(host, sources), clusters: [...modules, ...alike] } };
     })
-    // Hosts that hold up the most others come first.
+    // Within a phase, the hosts that belong to the most clusters come first, because other hosts have to wait for them.
     .sort((a, b) => a.place.phase - b.place.phase || b.weight - a.weight)
     .map(({ host, place }, index) => {
       const prefix = `${index + 1}-`;
@@ -166,7 +169,10 @@ export function planUpdate(
   );
 }
 
-/** The ports by which the host's node is found; none if it has no node. An adopted ProxySQL may serve its clients on any. */
+/**
+ * Returns the ports by which the module's node is found on the host, or none if the host has no such node. An adopted
+ * ProxySQL may serve its clients on any of these ports.
+ */
 function listNodePorts({ name, roles = {}, adoption }: Module, host: Host): string[] {
   return Object.entries(roles).flatMap(([role, { hosts, ports }]) => {
     const own = ports?.[name]?.map(withoutSource);

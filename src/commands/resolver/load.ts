@@ -22,7 +22,7 @@ function mayKnowServices({ policy, actor, modules }: CommandContext, host: strin
   return modules.some(({ name }) => name !== APPS_MODULE && mayUse(name));
 }
 
-/** What exists and the person may know of, without runs, alerts and locks. Contacts no host. */
+/** Loads the names that the person may see, except those of runs, alerts and locks. It contacts no host. */
 export async function loadNames(context: CommandContext): Promise<Known> {
   const { engine, grammar, modules, inventory } = context;
   const [apps, latest] = await Promise.all([engine.knownNames(APPS_MODULE), engine.alerts.latestResults()]);
@@ -43,7 +43,7 @@ export async function loadNames(context: CommandContext): Promise<Known> {
   };
 }
 
-/** The same with the locks, and with the runs and alerts that the person may see. */
+/** Loads all names that the person may see, including those of runs, alerts and locks. */
 export async function loadKnown(context: CommandContext): Promise<Known> {
   const { engine } = context;
   const listChanges = async (openOnly: boolean) => {

@@ -11,10 +11,16 @@ import type { PlanSources } from '../planning/plan.ts';
 import { authorise, type RequestContext, type Viewer } from '../policy/request-context.ts';
 import { mayRun, onAnyModule, type AccessRequest } from '../policy/rules.ts';
 
-/** While one of these is open, a module may be down without an alert of its own. So whoever may see any alert sees them. */
+/**
+ * While an alert about one of these subjects is open, a module may be down without an alert of its own. Everybody who
+ * may see any alert therefore sees these alerts.
+ */
 const SHARED_SUBJECTS = [HOSTS_SUBJECT, MONITOR_SUBJECT, DATABASE_SUBJECT];
 
-/** Seeing an alert or acting on it takes the right to do so for its module or, if it has none, for all modules. */
+/**
+ * Returns the right that a person needs to see an alert or to act on it. That is the right for the alert's module, or
+ * for all modules if the alert has no module.
+ */
 export function requestOnAlert(name: string, alert: string, { modules, inventory }: PlanSources): AccessRequest {
   const subject = alert.replace(/-\d+$/, '');
   if (name === 'alerts' && SHARED_SUBJECTS.includes(subject)) return onAnyModule(name);
@@ -29,7 +35,10 @@ export function maySeeAlert(viewer: Viewer, subject: string): boolean {
 
 type AlertReply = Extract<Reply, { kind: 'alert' }>;
 
-/** `--json` prints a whole reply, and the log of an app is only for those who may use `logs`. */
+/**
+ * Removes the apps' logs from a subject. `--json` prints the whole reply, but only people who may use `logs` may read
+ * those logs.
+ */
 function withoutLogs(state: SubjectState): SubjectState {
   const clear = <T extends Explanation>(checks: Record<string, T>): Record<string, T> =>
     Object.fromEntries(Object.entries(checks).map(([key, check]) => [key, { ...check, log: undefined }]));
@@ -62,7 +71,7 @@ function prepareDecision(
   };
 }
 
-/** It wakes people, so it is only for those who may end it. */
+/** Prepares `alerts --test`. A test alert pages people, so only a person who may acknowledge the alert may open it. */
 function prepareTest(context: RequestContext): Permitted {
   const { alerts: store } = context.engine;
   return {

@@ -53,7 +53,7 @@ export const apps = readVerb({
   name: 'apps',
   section: 'inspect',
   summary: 'List the apps of all namespaces',
-  // It shows no more than `status apps` finds.
+  // The command needs no name of its own in the policy, because it shows no more than `status apps`.
   policy: [],
   readsAs: 'status',
   examples: ['apps'],

@@ -13,7 +13,7 @@ export const AUDIT_REQUEST = onPlatform('audit');
 
 const DAYS_DEFAULT = '30d';
 const ENTRIES_SHOWN = 20;
-/** For one file in Slack, or one reply in the terminal. */
+/** The size limit of an export, which is one file in Slack or one reply in the terminal. */
 const EXPORT_BYTES_MAX = 8 * 1024 * 1024;
 
 function parseMoment(word: string, nowMs: number): number {

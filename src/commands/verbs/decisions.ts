@@ -89,10 +89,11 @@ export const approve: Verb = verb({
       throw usageError('Only the ID of an approval request can follow the run.', fix);
     }
     await refuseChangesWhileFrozen(context, run, text);
-    // Even without an ID, it must not decide a request that replaces this one meanwhile.
+    // The decision always names its request, so that it can't decide a newer request that replaces this request
+    // meanwhile.
     const decision = { ...buildDecision(context, run), approval: args.approval || (run.approval?.id ?? '') };
     if (approvalEvent(run, decision, engine.nowMs()) === undefined) {
-      // It counts already. Nothing may be written without the checks below.
+      // The person's approval already counts. Nothing is written, because a write needs the checks below.
       return { ...granted, run: () => ({ kind: 'decided', decision: 'approved', state: run }) };
     }
     requireConfirmation(context.policy, run, args);

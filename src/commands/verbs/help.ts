@@ -40,7 +40,7 @@ export function offers(module: Module, verb: string): boolean {
   ].includes(verb);
 }
 
-/** False for a verb that needs a module when no module has it. */
+/** False for a verb that takes a module, if no module supports the verb. */
 function isOffered(spec: Verb, modules: readonly Module[]): boolean {
   return !needsModule(spec) || modules.some((module) => offers(module, spec.name));
 }

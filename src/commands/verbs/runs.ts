@@ -44,7 +44,7 @@ export async function findRun(context: RequestContext, id: string): Promise<RunS
   }
 }
 
-/** Which output to show when several match: problems first, then running work, then finished work. */
+/** If several outputs match, `logs` shows the output whose status comes first in this list. */
 const LOG_PRIORITY: readonly HostState['status'][] = ['failed', 'unknown', 'running', 'ok'];
 
 interface HostWork {

@@ -90,7 +90,7 @@ export const disk = readVerb({
   name: 'disk',
   section: 'inspect',
   summary: 'List the fullest disks',
-  // It shows no more than `status base` finds.
+  // The command needs no name of its own in the policy, because it shows no more than `status base`.
   policy: [],
   readsAs: 'status',
   parameters: { host: optional(HOST) },

@@ -12,13 +12,15 @@ export type Freeze = z.infer<typeof Freeze>;
 
 /** Why nothing may be changed now. */
 export interface ChangeFreeze {
-  /** `switch`: a person's freeze, which also pauses runs in progress. `window`: the policy's calendar. */
+  /**
+   * `switch` is a person's freeze, which also pauses runs in progress. `window` is a freeze from the policy's calendar.
+   */
   by: 'switch' | 'window';
   reason: string;
   fix: string;
 }
 
-/** The sentence about a freeze: who and why. */
+/** Returns a sentence that says who has started a freeze, and why. */
 export function freezeSentence({ person, reason }: Freeze): string {
   return `${person.name} started a change freeze${reason === '' ? '' : `: ${reason}`}.`;
 }
@@ -30,9 +32,12 @@ export function toChangeFreeze(freeze: Freeze): ChangeFreeze {
 
 /** The kill switch for all changes. */
 export interface FreezeSwitch {
-  /** The active freeze; undefined: there is none. */
+  /** Returns the active freeze, or undefined if there is none. */
   frozen(): Promise<Freeze | undefined>;
-  /** Returns the active freeze. An earlier one, even somebody else's, stays as it is. */
+  /**
+   * Starts a freeze, and returns the active freeze. An earlier freeze stays as it is, even if somebody else has started
+   * it.
+   */
   freeze(person: Person, reason: string, interaction: string): Promise<Freeze>;
   /** Lifts the active freeze; a repeated interaction lifts no newer one. Throws RefusedError when there is none. */
   unfreeze(person: Person, reason: string, interaction: string): Promise<void>;
@@ -59,7 +64,7 @@ export async function readFreeze({ redis, keys }: Pick<LogStore, 'redis' | 'keys
   });
 }
 
-/** Every use of the kill switch is recorded in the audit log. */
+/** Opens the freeze switch. Every use of it is recorded in the audit log. */
 export function openFreeze(store: LogStore): FreezeSwitch {
   const { freeze: key } = store.keys;
   const auditLog = openAuditLog(store);

@@ -14,15 +14,16 @@ const SECRET_BYTES = 20;
 /** Codes of the previous and the next step are valid, too: typing takes time, and clocks differ. */
 const SKEW_STEPS = 1;
 /**
- * After each series of this many wrong codes, the person's codes are locked, each time twice as long: that leaves a thief
- * 80 guesses in a year. Slack and the terminal count apart, so that a thief in Slack can't lock anybody out of both.
+ * A person's codes are locked after this many wrong codes, and each lock lasts twice as long as the last. A thief
+ * therefore gets 80 guesses in a year. Slack and the terminal are counted separately, so that a thief in Slack can't
+ * lock a person out of both.
  */
 const TRIES_MAX = 5;
 const FIRST_LOCK_SECONDS = 15 * 60;
 const PLACES = ['slack', 'terminal'] as const;
 /** An enrollment must be confirmed within this time. */
 const PENDING_SECONDS = 10 * 60;
-/** Longer than any code is valid. */
+/** A used code is remembered for this long, which is longer than any code is valid. */
 const USED_SECONDS = 10 * 60;
 
 /**
@@ -54,12 +55,15 @@ return 0`;
 interface TypedCode {
   person: Person;
   via: Origin['via'];
-  /** Empty: none was typed. */
+  /** The code is empty if the person has typed none. */
   code: string;
   interaction: string;
 }
 
-/** One-time codes. Every method throws ExternalError when Redis does not answer, ConfigError without a key. */
+/**
+ * Checks and manages one-time codes. Every method throws ExternalError if Redis doesn't answer, and ConfigError if it
+ * needs the key and has none.
+ */
 export interface Totp {
   /** Accepts a valid code once. Throws RefusedError for any other. */
   check(typed: TypedCode): Promise<void>;
@@ -72,7 +76,7 @@ export interface Totp {
   confirm(typed: TypedCode): Promise<void>;
   /** Deletes a lost secret; a repeated interaction deletes no newer one. Throws RefusedError when there is none. */
   forget(whose: Person, by: Person, interaction: string): Promise<void>;
-  /** Those of these people, by ID, whose codes are locked somewhere. */
+  /** Takes the IDs of people, and returns the IDs of those whose codes are locked in Slack or in the terminal. */
   listLocked(people: readonly string[]): Promise<string[]>;
 }
 
@@ -96,7 +100,7 @@ export function codeMissing(how: string): RefusedError {
 const createGenerator = (base32: string, label: string) =>
   new TOTP({ ...PARAMETERS, label, secret: Shared.fromBase32(base32) });
 
-/** Created on first use: a process without a key can still do everything else. */
+/** Sets the encryption up on its first use, so that a process without a key can still do everything else. */
 function deferEncryption(key: Secret | undefined): () => Encryption {
   let opened: Encryption | undefined;
   return () => {
@@ -131,7 +135,7 @@ async function useCode(store: LogStore, base32: string, { person, via, code, int
   if (accepted === 0) throw refuse('This one-time code was already used.', 'KEYBUZZ_TOTP_USED', AGAIN);
 }
 
-/** `key` encrypts the secrets; undefined where this process has none. */
+/** Opens the store of one-time codes. `key` encrypts their secrets, and is undefined if this process has no key. */
 export function openTotp(store: LogStore, key: Secret | undefined): Totp {
   const { redis } = store;
   const { keys } = store;

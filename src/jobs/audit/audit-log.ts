@@ -11,7 +11,7 @@ import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 /** The author of entries that no command caused: a new policy, and the freeze after Redis has lost its data. */
 export const KEYBUZZ = { id: 'system:keybuzz', name: 'KeyBuzz' };
 
-/** The last event of each run that has ended: shows if its log is cut later. */
+/** Records the last event of each run that has ended, so that `audit verify` notices if a run's log is cut later. */
 export const RunsEnded = z.object({
   type: z.literal('runs.ended'),
   runs: z.array(
@@ -19,7 +19,7 @@ export const RunsEnded = z.object({
       run: z.string(),
       seq: z.number().int().positive(),
       hash: z.string(),
-      /** When (epoch ms) a read-only run is deleted. Left out: its log must stay. */
+      /** When the log of a read-only run is deleted, in epoch ms. It is missing for a log that must be kept. */
       expiresMs: z.number().optional(),
     }),
   ),
@@ -38,9 +38,9 @@ export const AuditLogBody = z.discriminatedUnion('type', [
     type: z.enum(['command.refused', 'alert.decided']),
     person: Person,
     via: z.string(),
-    /** In its normal form, without codes. */
+    /** The command in its normal form, without one-time codes. */
     command: z.string(),
-    /** Why it was refused. */
+    /** Why the command was refused. */
     reason: z.string(),
   }),
   z.object({
@@ -56,7 +56,9 @@ export const AuditLogBody = z.discriminatedUnion('type', [
 ]);
 export type AuditLogBody = z.infer<typeof AuditLogBody>;
 
-/** An entry of the audit log: like an event of a run's log, but in its own hash chain. */
+/**
+ * An entry of the audit log. It has the form of an event in a run's log, but belongs to the audit log's own hash chain.
+ */
 export const AuditLogEvent = z.object({
   seq: z.number().int().positive(),
   at: z.string(),
@@ -92,21 +94,21 @@ interface Proposed {
   effect?: Effect;
 }
 
-/** Append-only, each entry with the hash of the one before, like a run's log. */
+/** The audit log is append-only. Each entry contains the hash of the entry before it. */
 interface AuditLog {
   /**
-   * Enters what `propose` returns (undefined: nothing). It is called again whenever another entry came first. What it
-   * reads from the key of the `effect` is therefore up to date, as long as every writer of that key uses this method.
-   * Returns `repeated`, without calling `propose`, when the interaction was already handled, whatever its outcome.
+   * Appends the entry that `propose` returns, if it returns one. If another writer appends first, `propose` is called
+   * again. What `propose` reads from the key of its `effect` is therefore current, as long as every writer of that key
+   * uses this method. If the interaction was already handled, the method returns `repeated` without calling `propose`.
    */
   enter(propose: () => Promise<Proposed | undefined>, interaction?: string): Promise<'done' | 'repeated'>;
   /** All entries, oldest first. Throws DefectError when one can't be read. */
   events(): Promise<AuditLogEvent[]>;
-  /** The same as written, not validated. Reads a page at a time. */
+  /** Yields all entries as they were written, without validating them. It reads one page at a time. */
   written(): AsyncIterable<WrittenEvent>;
 }
 
-/** Throws DefectError when it is not an entry of ours. */
+/** Validates a stored entry. Throws DefectError if the entry doesn't match the schema. */
 export function parseEntry(written: WrittenEvent): AuditLogEvent {
   const parsed = AuditLogEvent.safeParse(written);
   if (parsed.success) return parsed.data;
@@ -174,7 +176,8 @@ export function openAuditLog({ redis, keys, clock, replicated }: Omit<LogStore, 
     for (;;) {
       const [newest] = await redis.xrevrange(key, '+', '-', 'COUNT', 1);
       const last = { seq: Number.parseInt(newest?.[0] ?? '0', 10), hash: newest?.[1][3] ?? '' };
-      // After reading the head: if another bot handles the interaction now, the head changes and ENTER refuses.
+      // This test must follow the read of the newest entry. If another process handles the interaction now, ENTER
+      // refuses our write.
       if (interaction !== undefined && (await idempotency.isKnown(interaction))) return 'repeated';
       const proposed = await propose();
       if (proposed === undefined) {
@@ -201,7 +204,7 @@ export function openAuditLog({ redis, keys, clock, replicated }: Omit<LogStore, 
   };
 }
 
-/** Ended runs that one sweep enters. */
+/** One sweep enters at most this many ended runs. */
 const ENDS_AT_ONCE = 200;
 
 /** Enters the runs that have ended since the last sweep. Several workers may do so: each run is entered once. */
@@ -210,7 +213,7 @@ export async function enterEnds(store: LogStore): Promise<void> {
   await openAuditLog(store).enter(async () => {
     const members = await store.redis.srandmember(key, ENDS_AT_ONCE);
     if (members.length === 0) return undefined;
-    // Malformed members are removed, too: they would come up in every sweep.
+    // Malformed members are removed too, because they would otherwise come up in every sweep.
     const runs = members.flatMap(parseEnd);
     return { body: { type: 'runs.ended', runs }, effect: { key, command: 'SREM', args: members } };
   });

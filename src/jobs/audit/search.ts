@@ -20,7 +20,7 @@ export interface AuditQuery {
 export interface AuditEntry {
   /** ISO 8601, UTC. */
   at: string;
-  /** Empty: it belongs to no run. */
+  /** The ID of the run. It is empty if the entry belongs to no run. */
   run: string;
   seq: number;
   /** Undefined for the end of a run. */
@@ -72,7 +72,9 @@ function toAuditEntry(run: string, command: string, { seq, at, body }: RunEvent)
   return { ...base, person: body.person, text };
 }
 
-/** The same for the audit log, except for ends of runs: those are in the runs' own logs. */
+/**
+ * Converts an entry of the audit log. It returns undefined for the ends of runs, because the runs' own logs have those.
+ */
 function auditLogEntry({ seq, at, body }: AuditLogEvent): AuditEntry | undefined {
   if (body.type === 'runs.ended') return undefined;
   if (body.type === 'policy.accepted') {
@@ -107,7 +109,7 @@ function isMatchingRun({ verb, module }: AuditQuery, first: RunEvent | undefined
 async function listRuns(store: LogStore, { sinceMs, untilMs }: AuditQuery): Promise<string[]> {
   const { redis } = store;
   const { keys } = store;
-  // In the order in which a run passes through them, so that none slips through.
+  // The sets are read in the order in which a run passes through them, so that no run is missed.
   const active = new Set([
     ...(await redis.zrange(keys.open, 0, '-1')),
     ...(await redis.smembers(keys.ends)).flatMap(parseEnd).map(({ run }) => run),

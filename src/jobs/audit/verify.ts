@@ -7,7 +7,7 @@ import { firstBrokenEvent, isLinked, readWritten, type WrittenEvent } from '../s
 import { AuditLogBody, KEYBUZZ, openAuditLog, parseEnd, RunsEnded } from './audit-log.ts';
 
 interface AuditFault {
-  /** Empty: the audit log. */
+  /** The ID of the run. It is empty for a fault of the audit log itself. */
   run: string;
   kind: 'changed' | 'cut' | 'lost' | 'no-log' | 'not-listed';
   text: string;
@@ -16,18 +16,24 @@ interface AuditFault {
 export interface Verified {
   runs: number;
   events: number;
-  /** What people decided outside of runs. */
+  /** The number of entries about what people have decided outside of runs. */
   entries: number;
-  /** SHA-256 of the audit log's newest entry; empty: it has none. */
+  /** The SHA-256 of the audit log's newest entry. It is empty if the log has no entries. */
   auditLogHead: string;
-  /** When a worker found that Redis had lost its data, ISO 8601, UTC. A fault until somebody ends that freeze. */
+  /**
+   * When a worker found that Redis had lost its data, in ISO 8601 and UTC. The loss counts as a fault until somebody
+   * ends the change freeze that it caused.
+   */
   lostAt: string | undefined;
   faults: AuditFault[];
 }
 
-/** A read-only run may be missing this long before it expires: the clock may have been ahead, and corrected since. */
+/**
+ * The log of a read-only run may be missing this long before its expiry, because the clock may have been ahead for a
+ * while.
+ */
 const CLOCK_ERROR_MS = 2 * DAY_MS;
-/** Logs that are read at the same time. */
+/** This many logs are read at the same time. */
 const LOGS_AT_ONCE = 16;
 const FAULTS_MAX = 100;
 
@@ -44,7 +50,7 @@ async function isListed({ redis, keys }: LogStore, run: string): Promise<boolean
   return (await redis.zscore(keys.runs, run)) !== null;
 }
 
-/** Ids of the runs that have a log, listed or not. */
+/** Returns the IDs of all runs that have a log, even if the list of runs lacks them. */
 async function loggedRuns({ redis, keys }: LogStore): Promise<Set<string>> {
   const [before, after] = keys.log('*').split('*');
   const found = new Set<string>();
@@ -60,7 +66,10 @@ async function loggedRuns({ redis, keys }: LogStore): Promise<Set<string>> {
 
 type End = RunsEnded['runs'][number];
 
-/** Whether a run's log still has each end that the audit log knows: a later entry must not override an earlier one. */
+/**
+ * Checks that a run's log still contains every last event that the audit log has recorded for the run. All records
+ * count, so that a later entry can't override an earlier one.
+ */
 function faultOfEnd(run: string, written: readonly WrittenEvent[], ends: readonly End[] = []): AuditFault[] {
   const end = ends.findLast(({ seq, hash }) => written[seq - 1]?.hash !== hash);
   if (end === undefined) return [];
@@ -96,7 +105,10 @@ async function verifyAuditLog(store: LogStore) {
   return { entries, lostAt: loss?.at, head: typeof last?.hash === 'string' ? last.hash : '', ends, faults };
 }
 
-/** An audit log that was cut or deleted still has an intact chain, but lacks the ends of runs. */
+/**
+ * Looks for ended runs that the audit log doesn't know. This reveals an audit log that was cut or deleted, whose hash
+ * chain is still intact.
+ */
 async function findMissingEnds(store: LogStore, ended: readonly string[]): Promise<AuditFault[]> {
   const missing = new Set(ended);
   // The set `ends` is read first, because a sweep may move its members to the audit log meanwhile.
@@ -114,7 +126,8 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
   const listed = new Set(ids);
   const faults: AuditFault[] = [];
   for (const run of await loggedRuns(store)) {
-    // It may be a new run: its first event and its place in the list are one write.
+    // The run may have started after the list was read, so the list is read again. A run's first event and its place in
+    // the list are one write.
     const isKnown = listed.has(run) || (await isListed(store, run));
     if (!isKnown && (await readLastSeq(store, run)) > 0) {
       faults.push({ run, kind: 'not-listed', text: 'it has a log, but is missing from the list of runs' });
@@ -126,7 +139,7 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
 /** Recomputes every hash chain, compares the logs with the list of runs, and ended runs with the audit log. */
 export async function verify(store: LogStore): Promise<Verified> {
   const ids = await store.redis.zrange(store.keys.runs, 0, '-1', 'REV');
-  // Read before the logs: runs may end meanwhile.
+  // The audit log is read before the runs' logs, because runs may end meanwhile.
   const auditLog = await verifyAuditLog(store);
   const { faults } = auditLog;
   const ended: string[] = [];
@@ -137,7 +150,7 @@ export async function verify(store: LogStore): Promise<Verified> {
     // The review of a break-glass run follows its end.
     if (written.slice(-2).some((event) => RunEvent.safeParse(event).data?.body.type === 'run.ended')) ended.push(run);
     const broken = firstBrokenEvent(written);
-    // It may have expired since it was listed.
+    // A missing log is only a fault if the run has not expired since it was listed.
     if (written.length === 0 && (auditLog.ends.has(run) || (await isListed(store, run))))
       faults.push({ run, kind: 'no-log', text: 'its log is missing' });
     if (broken !== undefined) {

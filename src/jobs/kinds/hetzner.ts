@@ -41,7 +41,7 @@ function findWork(step: HetznerStep, place: string): CloudWork {
 
 const toChange = (step: HetznerStep, host: string, change: CloudChange): Change => ({ host, step: step.id, ...change });
 
-/** Without a Hetzner project, DNS records and load balancers are managed elsewhere. */
+/** True if the work is skipped. Without a Hetzner project, DNS records and load balancers are managed elsewhere. */
 const isManagedElsewhere = ({ hetzner }: WorkerContext, work: CloudWork): boolean =>
   (work.do === 'records' || isLifeCycle(work)) && hetzner === undefined;
 

@@ -17,7 +17,7 @@ export interface Holder {
   reason: string;
   /** ISO 8601, UTC. */
   since: string;
-  /** Rises with every acquisition; hosts refuse work with an older one. */
+  /** The fencing token, which rises each time the lock is taken. Hosts refuse work with an older token. */
   fence: number;
 }
 
@@ -166,7 +166,10 @@ function parseHolder(lock: string, text: string): Holder {
   return { lock, ...stored, since: new Date(stored.since).toISOString() };
 }
 
-/** `redis` is used for short commands only. Every method throws ExternalError when it does not answer. */
+/**
+ * Opens the locks. They only send short commands over `redis`. Every method throws ExternalError if Redis doesn't
+ * answer.
+ */
 export function openLocks(redis: Redis, prefix: string): Locks {
   const keys = createKeys(prefix);
   return {
@@ -220,7 +223,10 @@ export function openLocks(redis: Redis, prefix: string): Locks {
   };
 }
 
-/** "Olga's `deploy redis` (lusab-babad)", or "Olga (new disks)" for a maintenance lock. */
+/**
+ * Names the holder of a lock, such as "Olga's `deploy redis` (lusab-babad)". A maintenance lock reads "Olga (new
+ * disks)".
+ */
 export function describeHolder({ run, owner, reason }: Pick<Holder, 'run' | 'owner' | 'reason'>): string {
   return run === '' ? `${owner} (${reason})` : `${owner}'s \`${reason}\` (${run})`;
 }

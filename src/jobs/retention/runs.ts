@@ -23,7 +23,7 @@ async function deleteRun({ redis, keys }: LogStore, runId: string, { verb, modul
 async function pruneRun(store: LogStore, runId: string): Promise<number | undefined> {
   const entries = await readEntries(store, runId);
   const written = entries.map(({ json }) => parseWritten(json));
-  // A changed log is evidence.
+  // A log that was tampered with stays as it is, because it is evidence.
   if (written.length < 2 || firstBrokenEvent(written) !== undefined) return undefined;
   const [first, last] = [written[0], written.at(-1)].map((event) => RunEvent.safeParse(event).data);
   if (first?.body.type !== 'run.requested') return undefined;

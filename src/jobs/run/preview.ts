@@ -26,7 +26,10 @@ export interface Preview {
   isConclusive: boolean;
 }
 
-/** All problems, those of unreachable hosts first: people read the first one. */
+/**
+ * Returns all problems of the previews. The problems of unreachable hosts come first, because people read the first
+ * problem.
+ */
 export function sortProblems(previews: readonly Pick<Preview, 'problems' | 'isUnreachable'>[]): Problem[] {
   const of = (isUnreachable: boolean) =>
     previews.filter((preview) => preview.isUnreachable === isUnreachable).flatMap((preview) => preview.problems);

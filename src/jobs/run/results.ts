@@ -25,10 +25,10 @@ export function newestChecks(steps: readonly StepState[]): readonly CheckResult[
   return steps.findLast(ranModuleChecks)?.checks ?? [];
 }
 
-/** Worst first. */
+/** The statuses of checks, with the worst status first. */
 const BY_WEIGHT: readonly CheckStatus[] = ['fail', 'unknown', 'warn', 'pass'];
 
-/** The worst of these; `pass` when there is none. */
+/** Returns the worst of these statuses, or `pass` if there are none. */
 export function worstStatus(statuses: readonly CheckStatus[]): CheckStatus {
   return BY_WEIGHT.find((status) => statuses.includes(status)) ?? 'pass';
 }
@@ -71,7 +71,10 @@ export function stepsOfMeasurement(state: Pick<RunState, 'plan' | 'steps'>, id: 
   return plannedSteps(state).filter(({ step }) => isMeasurement(step) && step.measures === id);
 }
 
-/** The steps that tell how far a run has come, and why it stopped: all but measurements and what was left out. */
+/**
+ * Returns the steps that tell how far a run has come, and why it stopped. Measurements and steps that were left out are
+ * omitted.
+ */
 export function mainSteps(state: RunSteps): PlannedStep[] {
   return plannedSteps(state).filter(({ step }) => !isMeasurement(step) && findLeftOut(state, step.id) === undefined);
 }
@@ -93,7 +96,10 @@ export function listEarlyCleanUps(state: Pick<RunState, 'plan' | 'steps'>): Step
     .map(({ progress }) => progress);
 }
 
-/** The failed preflight checks of a refused run, and the required module they belong to; undefined: something else refused it. */
+/**
+ * Returns the failed preflight checks of a refused run, and the required module that they belong to. Returns undefined
+ * if the run was refused for another reason.
+ */
 export function unmet(state: RunState): { required: string | undefined; results: CheckResult[] } | undefined {
   if (state.ending?.ending !== 'refused') return undefined;
   for (const { step, progress } of plannedSteps(state)) {

@@ -5,7 +5,7 @@ import type { PowerOffWork } from '../../modules/contract/cloud.ts';
 import { readBoot } from './power.ts';
 import { requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
-/** Connect timeout, ms: ample within the private network. */
+/** The timeout of a connection attempt, in ms. It is ample within the private network. */
 const CONNECT_MS = 3_000;
 
 function tryConnect(host: string, port: number, signal: AbortSignal): Promise<boolean> {

@@ -7,7 +7,9 @@ import { collectFacts } from './checks.ts';
 import { plannedScript } from './script-call.ts';
 import { requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
-/** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
+/**
+ * The timeout for reading a host's boot ID. A host that is shutting down may keep connections open without answering.
+ */
 const READ_SECONDS = 10;
 
 /** A checkpoint as stored in the log; `by` is the worker that wrote it. */
@@ -35,7 +37,10 @@ interface PowerTask {
 
 type Booting = Pick<PowerWork, 'host' | 'bootScript'>;
 
-/** The current boot of a host, if it responds. Uses a new connection: an old one may outlive the host. */
+/**
+ * Reads the current boot of a host, if the host responds. It uses a new connection, because an old connection may seem
+ * to be open after a reboot.
+ */
 export async function readBoot(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Boot | undefined> {
   const target = getSshTarget(context, work.host);
   context.pool.renew(target);

@@ -41,7 +41,7 @@ export interface WorkerContext {
   /** The name of this process, as leases show it. */
   worker: string;
   leaseMs: number;
-  /** A host that is unreachable for this long makes its work `unknown`, ms. */
+  /** If a host is unreachable for this many ms, the outcome of its work is `unknown`. */
   unreachableMs: number;
   /** Checks the people behind a run against the current policy. The function is undefined if the worker has no policy. */
   findLostRights?: ((state: RunState) => LostRights) | undefined;

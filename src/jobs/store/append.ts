@@ -14,11 +14,11 @@ export interface LogStore {
   redis: Redis;
   prefix: string;
   keys: Keys;
-  /** Redis runs with Sentinel: an append only counts once the replicas have it. */
+  /** True if Redis runs with Sentinel. An append then only counts once the replicas have it. */
   replicated: boolean;
   /** Timestamps the events, and tells when their deadlines have passed. */
   clock: SharedClock;
-  /** Called after an append, unless the run already has unreported events. Not awaited, so it must not throw. */
+  /** Called after an append, unless the run already had unreported events. It must not throw. */
   appended(runId: string): void;
 }
 
@@ -61,7 +61,7 @@ if ARGV[5] == '1' then redis.call('ZADD', KEYS[6], ARGV[3], ARGV[2]) end
 if ARGV[5] == '0' then redis.call('ZREM', KEYS[6], ARGV[2]) end
 return 1 + redis.call('HSET', KEYS[4], ARGV[2], ARGV[#ARGV - 2])`;
 
-/** When (epoch ms) the sweep starts to look after a run; undefined: never, it has ended. */
+/** Returns the time from which the sweep looks after a run, in epoch ms. Returns undefined for a run that has ended. */
 function dueMs(state: RunState): number | undefined {
   if (state.status === 'ended') return undefined;
   if (state.cancel !== undefined || state.abandon !== undefined) return 0;
@@ -71,13 +71,16 @@ function dueMs(state: RunState): number | undefined {
   return state.status === 'paused' ? Number.MAX_SAFE_INTEGER : 0;
 }
 
-/** Whether the run needs a review. 1: yes, 0: no longer, empty: it never did. */
+/** Returns '1' if the run needs a review, '0' if it has been reviewed, and '' if it never needed a review. */
 function toReview({ breakGlass, review }: RunState): '1' | '0' | '' {
   if (breakGlass === undefined || breakGlass.isAlone === true) return '';
   return review === undefined ? '1' : '0';
 }
 
-/** A proposal only counts once people were asked about it. */
+/**
+ * True if the run belongs in the list of changes. An assistant's proposal only does so once people were asked to
+ * approve it.
+ */
 function isListedAsChange({ plan, previewOnly, proposal, approval }: RunState): boolean {
   return !previewOnly && plan.steps.some(isChange) && (proposal === undefined || approval !== undefined);
 }
@@ -89,8 +92,8 @@ function formatEnd(state: RunState): string {
 }
 
 /**
- * Appends consecutive events; false when another writer was first. `after` is the resulting state. Only the first
- * unreported event wakes the reporter: it checks for newer ones before it finishes.
+ * Appends consecutive events, and returns false if another writer was first. `after` is the resulting state. Only the
+ * first unreported event wakes the reporter, because the reporter looks for newer events before it finishes.
  */
 export async function tryAppend(
   store: LogStore,

@@ -33,16 +33,19 @@ interface ChannelOptions {
 
 /** The bot's end of the channel. Every method throws ExternalError when Redis does not answer. */
 export interface CommandClient {
-  /** Queues a request for a worker. False: it was still queued. */
+  /** Queues a request for a worker. Returns false if the request was already queued. */
   send(request: string): Promise<boolean>;
-  /** Takes a request out of the queue. False: a worker has taken it. */
+  /** Takes a request out of the queue. Returns false if a worker has already taken the request. */
   withdraw(request: string): Promise<boolean>;
-  /** Calls the listener with the reply, or without one while a worker is on it. Returns the function that stops this. */
+  /**
+   * Calls the listener with the reply. While a worker is still handling the request, the listener is called without a
+   * reply. Returns a function that stops listening.
+   */
   listen(request: string, listener: (reply?: string) => void): () => void;
   close(): void;
 }
 
-/** `name` is how its connection appears in `CLIENT LIST`. */
+/** Opens the bot's end of the channel. `name` is the connection's name in `CLIENT LIST`. */
 export function openCommandClient({ endpoint, prefix }: ChannelOptions, name?: string): CommandClient {
   const keys = createKeys(prefix);
   const { commands, replies } = keys;
@@ -96,7 +99,7 @@ export function serveRequests(
     const [, request] = (await blocking.blpop(commands, 0)) ?? [];
     if (request === undefined) return;
     const hash = sha256(request);
-    // A worker that was paused may have received it long ago.
+    // A worker that was paused may have received the request long ago, so it checks that the bot still wants the reply.
     if (active.has(hash) || (await blocking.exists(keys.commandWanted(hash))) === 0) return;
     const answering = handle(request)
       .then((reply) => publish(hash + reply))

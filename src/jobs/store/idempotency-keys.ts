@@ -1,7 +1,7 @@
 import { CommandError, RefusedError } from '../../core/errors.ts';
 import type { LogStore } from './append.ts';
 
-/** Longer than an outage of all bots could delay an interaction. */
+/** An interaction is remembered for longer than an outage of all bots could delay it. */
 export const IDEMPOTENCY_SECONDS = 30 * 24 * 3600;
 
 /**
@@ -10,16 +10,19 @@ export const IDEMPOTENCY_SECONDS = 30 * 24 * 3600;
  * interaction's key in the same script.
  */
 interface IdempotencyKeys {
-  /** Its Redis key. */
+  /** Returns the Redis key that marks an interaction as handled. */
   key(interaction: string): string;
   isKnown(interaction: string): Promise<boolean>;
   /** Remembers an interaction that changes nothing. */
   remember(interaction: string): Promise<void>;
-  /** Does the work and remembers the interaction if it is refused: the reason may be gone when it comes again. */
+  /**
+   * Does the work, and remembers the interaction if the work is refused. The reason for the refusal may be gone when
+   * the interaction arrives again.
+   */
   rememberRefusal<T>(interaction: string, work: () => Promise<T>): Promise<T>;
 }
 
-/** Every method throws ExternalError when Redis does not answer. */
+/** Opens the idempotency keys. Every method throws ExternalError if Redis doesn't answer. */
 export function openIdempotencyKeys({ redis, keys }: Pick<LogStore, 'redis' | 'keys'>): IdempotencyKeys {
   const key = (interaction: string) => keys.idempotency(interaction);
   const remember = async (interaction: string) => {

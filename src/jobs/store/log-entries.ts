@@ -6,13 +6,13 @@ import type { LogStore } from './append.ts';
 export interface LogEntry {
   seq: number;
   json: string;
-  /** Left out for the compressed ones. */
+  /** The event's hash. It is missing for an event that was compressed. */
   hash?: string | undefined;
 }
 
-/** The default of 11 takes seconds for the log of `update all`. */
+/** Brotli's default quality of 11 would take seconds for the log of `update all`. */
 const QUALITY = { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } };
-/** Far more than any log: forged data must not use up the memory. */
+/** The limit is far above the size of any real log. It keeps forged data from using up the memory. */
 const LOG_BYTES_MAX = 256 * 1024 * 1024;
 
 /**

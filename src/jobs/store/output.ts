@@ -30,7 +30,7 @@ export async function saveOutput(
   await Promise.all([redis.hset(key, `${step.id}.${host}`, output), redis.expire(key, seconds)]);
 }
 
-/** Empty when there is none, or it has expired. */
+/** Reads a host's stored output. It is empty if there is no output, or if the output has expired. */
 export async function readOutput({ redis, keys }: LogStore, { runId, step, host }: Source): Promise<string> {
   const reads = [keys.output(runId), keys.serviceLogs(runId)].map((key) => redis.hget(key, `${step}.${host}`));
   return (await Promise.all(reads)).find((output) => output !== null) ?? '';
@@ -49,7 +49,10 @@ function addLogs(host: HostState, output: string): HostState {
   return { ...host, tail: getTail(output), facts: { ...host.facts, ...excerpts } };
 }
 
-/** A run that has ended or is paused, with the logs that it was asked for or that explain a failure, while they last. */
+/**
+ * Adds stored logs to a run that has ended or is paused. These are the logs that the person asked for, or that explain
+ * a failure. Expired logs stay missing.
+ */
 export async function withLogs(store: LogStore, state: RunState): Promise<RunState> {
   if (state.status !== 'ended' && state.status !== 'paused') return state;
   const { runId, plan } = state;

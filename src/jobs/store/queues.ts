@@ -14,7 +14,10 @@ type QueueName = 'advance' | 'report' | 'alert' | 'interaction' | 'monitor' | 'd
 /** A finished interaction is kept for a day, so that BullMQ ignores it if Slack delivers it again. */
 const INTERACTION_MEMORY_SECONDS = 24 * 3600;
 
-/** How long a dead consumer keeps its job. Shorter than BullMQ's 30 s, since all our handlers are idempotent. */
+/**
+ * How long a dead consumer keeps its job. This is shorter than BullMQ's default of 30 s, which is safe because all our
+ * handlers are idempotent.
+ */
 const JOB_LOCK_MS = 10_000;
 const STALLED_CHECK_MS = 5_000;
 /**

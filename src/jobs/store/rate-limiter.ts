@@ -26,7 +26,9 @@ export interface SharedRateLimits {
   throttle(name: string, limit: { max: number; perMs: number }): Promise<number>;
 }
 
-/** `processName` must be unique: it tells the calls of different processes apart. */
+/**
+ * Opens the shared rate limits. `processName` must be unique, because it tells the calls of different processes apart.
+ */
 export function sharedRateLimits(store: LogStore, processName: string): SharedRateLimits {
   const { redis } = store;
   const { keys } = store;

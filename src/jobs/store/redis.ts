@@ -4,12 +4,15 @@ import { ConfigError, ExternalError, RedisReplyError } from '../../core/errors.t
 import { BOT_USER } from './bot-user.ts';
 import { explainReplyError, explainSelectError } from './redis-replies.ts';
 
-/** Longer than any of our commands takes: an unreachable Redis must cause an error, not a hanging promise. */
+/**
+ * This is longer than any of our commands takes. An unreachable Redis must cause an error, and not a promise that
+ * hangs.
+ */
 const COMMAND_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5_000;
 const RETRY_DELAY_MAX_MS = 1_000;
 
-/** How often a command is retried after a reconnect (null: forever), and its timeout. */
+/** How often a command is retried after a reconnect, and its timeout. With `null`, a command is retried forever. */
 type RetryOptions = { maxRetriesPerRequest: number; commandTimeout: number } | { maxRetriesPerRequest: null };
 
 /** The options of ioredis that say where Redis is. */
@@ -31,7 +34,7 @@ function locate(endpoint: RedisEndpoint) {
   }
 }
 
-/** Connects, and keeps reconnecting: every process survives a restart of Redis. */
+/** Connects and keeps reconnecting, so that every process survives a restart of Redis. */
 function connect(endpoint: RedisEndpoint, retry: RetryOptions, name?: string): Redis {
   const redis = new Redis({
     ...locate(endpoint),
@@ -43,7 +46,8 @@ function connect(endpoint: RedisEndpoint, retry: RetryOptions, name?: string): R
     ...(endpoint.username === undefined ? {} : { username: endpoint.username }),
     ...(endpoint.password === undefined ? {} : { password: endpoint.password.reveal() }),
   });
-  // Each command reports its own failure; without a listener a lost connection would end the process.
+  // Each command reports its own failure. The listener is still needed, because an unhandled `error` event would end
+  // the process.
   redis.on('error', (error) => {
     // After a refused SELECT ioredis would go on in database 0. Make it fail as it does for a wrong password.
     const refusal = explainSelectError(error, endpoint.db);
@@ -107,7 +111,10 @@ export async function withRedisErrors<T>(command: Promise<T>): Promise<T> {
   }
 }
 
-/** True when our own Redis refused, or did not answer or replicate: that says nothing about a host or module. */
+/**
+ * True if KeyBuzz's own Redis has refused a command, not answered or not replicated. Such an error says nothing about a
+ * host or a module.
+ */
 export function isRedisFailure(error: unknown): boolean {
   if (error instanceof RedisReplyError) return true;
   return error instanceof ExternalError && [UNAVAILABLE, NOT_REPLICATED].includes(error.code);
@@ -135,7 +142,7 @@ export async function requireReplicas(redis: Redis): Promise<void> {
     if ((await redis.wait(needed, REPLICA_WAIT_MS)) >= needed) return;
   } catch (error) {
     if (!(error instanceof RedisReplyError)) throw error;
-    // Its "Nothing was saved" would be wrong after the write.
+    // The error is not thrown as it is, because it says "Nothing was saved", and the write has already happened.
     cause = error;
   }
   throw new ExternalError("The replicas of KeyBuzz's database did not confirm the change.", {

@@ -12,13 +12,16 @@ import { readEntries, type LogEntry } from './log-entries.ts';
 
 export type { LogStore } from './append.ts';
 
-/** Returns the event to append to a state, or several in order; undefined: nothing. */
+/**
+ * Returns the event to append to a state, or several events in order. It returns undefined if there is nothing to
+ * append.
+ */
 export type Propose = (state: RunState) => EventBody | readonly EventBody[] | undefined;
 
 /** Returns the event that follows from a state alone. It is written together with the events that led to that state. */
 type Follow = (state: RunState) => EventBody | undefined;
 
-/** Events of one write; a longer chain is continued by the next one. */
+/** One write holds at most this many events. The next write continues a longer chain. */
 const EVENTS_AT_ONCE_MAX = 20;
 
 /** One run's log as one process sees it. */
@@ -78,9 +81,9 @@ export async function hasEnded(store: LogStore, runId: string): Promise<boolean>
 }
 
 /**
- * The event that follows `state` (undefined: the first), with its hash. Repairs text that was cut in the middle of a
- * character, which could not be hashed. Throws DefectError for an invalid body: the log stays readable, whatever a host
- * answers.
+ * Builds the event that follows `state`, with its hash. Without a state, it builds the first event. Text that was cut
+ * in the middle of a character is repaired, because it could not be hashed. An invalid body throws DefectError, so that
+ * the log stays readable whatever a host sends.
  */
 export function nextEvent(state: RunState | undefined, body: EventBody, nowMs: number): RunEvent {
   const open = {
@@ -122,7 +125,7 @@ function buildEvents(
   return { events, after };
 }
 
-/** Logs that a process caches: more than people look at within a minute. */
+/** A process caches this many logs, which is more than people look at within a minute. */
 const LOGS_KEPT = 60;
 
 /**
@@ -148,7 +151,7 @@ export function openLog(store: LogStore, runId: string, follow: Follow = () => u
     const entries = await readEntries(store, runId, state?.seq ?? 1);
     if (state !== undefined) {
       const known = entries.shift();
-      // Redis was restored from an older backup: its log counts, not what we remember.
+      // Redis was restored from an older backup. The stored log is the truth, so the cached state is dropped.
       if (known?.hash !== state.head) {
         state = undefined;
         return read();

@@ -50,7 +50,8 @@ async function chooseRepair({ context, state, signal }: ReadJob): Promise<NamedR
   const first = plan.steps.findIndex(
     (step) => step.kind === 'script' && isChange(step) && step.repair?.name === begun?.name,
   );
-  // From here on, the rule would take the repair's own work for an obstacle.
+  // Once the first change is done, the repair's safety rule is no longer tested, because it would take the repair's own
+  // work for an obstacle.
   if (begun !== undefined && state.steps[first]?.status === 'ok' && !awaitsSecondPlan(state, begun)) return begun;
 
   const deployed = getModule(context, plan.module);

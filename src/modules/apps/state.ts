@@ -11,12 +11,12 @@ import type { App } from './manifests.ts';
 const API = { program: 'Kubernetes', key: 'api', facts: {} };
 
 const Deployment = z.object({
-  /** Numbers of pods. */
+  /** `wanted` and `ready` count the pods. */
   wanted: wholeNumber,
   ready: wholeNumber,
-  /** On how many nodes they are. */
+  /** The number of nodes on which the pods run. */
   nodes: wholeNumber,
-  /** Of its rollout. */
+  /** True if the rollout is complete. */
   complete: flag(),
   image: text,
 });
@@ -25,7 +25,10 @@ const Deployment = z.object({
 const TroubledPod = Pod.extend({ app: text });
 export type TroubledPod = z.infer<typeof TroubledPod>;
 
-/** What the ingress serves for a host name. `absent`: nothing accepts the connection; `none`: the handshake fails. */
+/**
+ * The certificate that the ingress serves for a host name. The state is `absent` if nothing accepts the connection, and
+ * `none` if the TLS handshake fails.
+ */
 const Certificate = z.union([
   z.object({ host: text, state: z.enum(['absent', 'none']) }),
   z.object({ host: text, state: z.enum(['covered', 'uncovered']), days: z.number() }),
@@ -38,7 +41,10 @@ const LISTS = {
   certificates: json(z.array(Certificate)),
 };
 
-/** Makes one fact of each list that is complete: see `report_list` in app_status.py. */
+/**
+ * Joins the items of each list into one fact, which is empty if items are missing. `report_list` in app_status.py
+ * prints the items.
+ */
 function joinLists(report: HostReport): HostReport {
   const lists = Object.keys(LISTS).map((list): [string, string] => {
     const items = Object.entries(report.facts).flatMap(([key, item]) => (key.startsWith(`${list}.`) ? item : []));
@@ -100,7 +106,10 @@ export function readState(site: Site<'masters' | 'workers'>, reported: readonly 
     all: clusters.find(({ known }) => known.apps !== undefined)?.known.apps,
     excerpts: reports.flatMap(({ facts }) => readExcerpts(facts)),
     git: readGit(reports),
-    /** Those of platform.yaml; none if it only has the default list, which was never deployed. */
+    /**
+     * The apps in platform.yaml. The list is empty if that file only has the default apps, and they were never
+     * deployed.
+     */
     apps,
     workers,
     balancers,

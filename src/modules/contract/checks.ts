@@ -6,10 +6,13 @@ const CHECK_STATUSES = ['pass', 'warn', 'fail', 'unknown'] as const;
 export const CheckStatus = z.enum(CHECK_STATUSES);
 export type CheckStatus = z.infer<typeof CheckStatus>;
 
-/** A check passes with a warning, too. */
+/** True for `pass` and `warn`, because a warning doesn't make a check fail. */
 export const isPassing = (answer: CheckStatus): boolean => answer === 'pass' || answer === 'warn';
 
-/** The check of each module with a primary. While it passes, its value is the primary's host. */
+/**
+ * The ID of a check that every module with a primary has. While the check passes, its value is the name of the
+ * primary's host.
+ */
 export const ONE_PRIMARY = 'one-primary';
 
 /** The check of each module whose nodes can have data that the others lack. Its result lists them as `unreplicated`. */
@@ -17,38 +20,58 @@ export const REPLICATED = 'replicated';
 
 type Gate = 'failover' | 'restart' | 'reboot';
 
-/** A health check: what must be true. */
+/** Describes a health check of a module. */
 export interface CheckSpec {
   id: string;
-  /** A statement that is true when it passes: "HAProxy routes to the primary". At most 45 characters, no full stop. */
+  /**
+   * A statement that is true when the check passes, such as "HAProxy routes to the primary". It has at most 45
+   * characters and no full stop.
+   */
   title: string;
-  /** The opposite, as the headline of an alert: "HAProxy does not route to the primary". At most 60 characters. */
+  /**
+   * The headline of an alert about the check, such as "HAProxy does not route to the primary". It has at most 60
+   * characters.
+   */
   failure: string;
-  /** For example "all three Sentinels name the same address, and ROLE there is master". */
+  /** Exactly what the check tests, such as "all three Sentinels name the same address, and ROLE there is master". */
   criterion: string;
   /**
-   * What it must pass before. `failover`: a failover or drill, and again afterwards; also a restart or reboot that moves a
-   * primary. `restart`: the restart or reboot of a node that still responds. `reboot`: the reboot of a node of an adopted
-   * cluster.
+   * The operations that only start if the check passes. `failover` is a failover, a drill, or a restart or reboot that
+   * moves a primary, and the check must pass again afterwards. `restart` is the restart or reboot of a node that still
+   * responds. `reboot` is the reboot of a node of an adopted cluster.
    */
   gates?: readonly Gate[];
-  /** It counts what serves clients: at 0 of 3 the module is down, at 1 of 3 only degraded. */
+  /**
+   * Set if the check counts the nodes that serve clients. At 0 of 3 the module is down, and at 1 of 3 it is only
+   * degraded.
+   */
   isVital?: true;
-  /** Something that makes other checks fail, such as a full disk: named first as their cause. */
+  /** Set if the check's failure makes other checks fail, as a full disk does. Messages then name it as the cause. */
   isCause?: true;
-  /** It judges configuration, not health. On an adopted module it is shown, but only an outage alerts or blocks a failover. */
+  /**
+   * Set if the check judges configuration, and not health. On an adopted module, such a check only raises an alert or
+   * blocks a failover if it finds an outage.
+   */
   isSetting?: true;
-  /** How a person makes it pass on an adopted module, which KeyBuzz doesn't configure: in sentences. */
+  /** Sentences that tell a person how to make the check pass on an adopted module, which KeyBuzz doesn't configure. */
   manualFix?: string;
-  /** The modules that require this one may be deployed although it fails. */
+  /** Set if the modules that require this module may be deployed while the check fails. */
   isAdvisory?: true;
-  /** A deploy can't make it pass, unless by starting a service, so none is offered. `deploy base` doesn't wait for it. */
+  /**
+   * Set if a deploy can't make the check pass, except by starting a service. Messages then offer no deploy, and `deploy
+   * base` doesn't wait for the check.
+   */
   isBeyondDeploy?: true;
-  /** What would hang or make things worse while it fails with a cause, and is refused; `restart` includes a reboot. */
+  /**
+   * The operations that are refused while the check fails with a cause, because they would hang or do harm. `restart`
+   * includes a reboot.
+   */
   forbids?: readonly ('deploy' | 'restart')[];
-  /** While it fails, data could not be restored. It pages somebody when it has failed for a day. */
+  /**
+   * Set if data can't be restored while the check fails. KeyBuzz pages somebody once the check has failed for a day.
+   */
   guardsRestore?: true;
-  /** The section of the daily digest that shows its result, also when it passes. */
+  /** The topic of a check that warns of routine work. The daily digest lists such a check while it doesn't pass. */
   upkeep?: 'certificates' | 'backups' | 'end of life';
 }
 
@@ -56,13 +79,13 @@ export interface CheckSpec {
 export const StoppedService = z.object({
   service: z.string(),
   host: z.string(),
-  /** It runs, so starting it is no help. */
+  /** Set if the service runs but doesn't respond, so that starting it would not help. */
   isHung: z.literal(true).optional(),
-  /** It runs, but is certain to be of no use to its cluster, so a restart costs nothing. */
+  /** Set if the service runs but has certainly left its cluster, so that a restart costs nothing. */
   hasLeft: z.literal(true).optional(),
-  /** Why it must not be started as it is: a sentence without a full stop. */
+  /** Why the service must not be started in its current state, as a sentence without a full stop. */
   danger: z.string().optional(),
-  /** There is no danger if the node on its host starts too, as in a reboot. */
+  /** Set if `danger` doesn't apply when the cluster's node on the same host starts too, as it does in a reboot. */
   isSafeWithNode: z.literal(true).optional(),
 });
 export type StoppedService = z.infer<typeof StoppedService>;
@@ -72,46 +95,52 @@ export const HostService = z.object({
   host: z.string(),
   name: z.string(),
   runtime: z.enum(['docker', 'systemd']),
-  /** `exited`: it has no restart policy, so it isn't expected to run. */
+  /** `exited` means that the service has ended and has no restart policy, so nobody expects it to run. */
   state: z.enum(['running', 'exited', 'restarting', 'paused', 'stopped', 'failed']),
-  /** It has been down for more than a week. */
+  /** True if the service has been down for more than a week. */
   isStale: z.boolean(),
-  /** It is meant to go away: a container with `--rm`, a transient unit, or one that a timer or socket starts. */
+  /**
+   * Set for a service that is meant to end: a container with `--rm`, a transient unit, or a unit that a timer or socket
+   * starts.
+   */
   isTemporary: z.literal(true).optional(),
-  /** It is down and not needed: it runs `docker run -d` for a container that Docker keeps running by itself. */
+  /** Set for a stopped unit that only runs `docker run -d`. Docker keeps that container running without the unit. */
   isDetached: z.literal(true).optional(),
   /** The name of the container that this unit runs. */
   container: z.string().optional(),
-  /** Empty without a container. */
+  /** The container's image. It is empty for a service without a container. */
   image: z.string(),
   ports: z.array(z.number()),
   restarts: z.number(),
 });
 export type HostService = z.infer<typeof HostService>;
 
-/** A host's figures at a glance. What it has not reported is left out. */
+/** The key figures of a host. A figure that the host has not reported is missing. */
 export const Vitals = z.object({
-  /** Its fullest file system, and whether any of them fails the disk check. */
+  /** The host's fullest file system. `isFailing` is true if any of the host's file systems fails the disk check. */
   disk: z.object({ percent: z.number(), path: z.string(), isFailing: z.boolean().optional() }).optional(),
   memory: z.object({ percent: z.number(), totalBytes: z.number() }).optional(),
   securityUpdates: z.number().optional(),
 });
 export type Vitals = z.infer<typeof Vitals>;
 
-/** What could be restored. Times are seconds since 1970. */
+/** Says for each backup source what could be restored. Times are Unix times in seconds. */
 export const BackupOverview = z.object({
   sources: z.array(
     z.object({
       name: z.string(),
-      /** The worst answer of its checks, and what that one has found and advises. */
+      /** The worst status among the source's checks. `problem` has the finding and the advice of that check. */
       answer: CheckStatus,
       problem: z.string(),
-      /** How much would be lost if its hosts were lost now; left out: everything, or it is unknown. */
+      /**
+       * How many seconds of writes would be lost if the source's hosts were lost now. It is missing if everything would
+       * be lost, or if that is unknown.
+       */
       lossSeconds: z.number().optional(),
       newest: z.object({ at: z.number(), bytes: z.number() }).optional(),
-      /** Left out unless the last restore test passed. */
+      /** The time of the last restore test. It is missing unless that test has passed. */
       testedAt: z.number().optional(),
-      /** From when until when it can be restored, oldest first. */
+      /** The periods to which the source can be restored, as start and end times. The oldest period comes first. */
       windows: z.array(z.tuple([z.number(), z.number()])),
     }),
   ),
@@ -129,7 +158,7 @@ export const Unreplicated = z.object({
 });
 export type Unreplicated = z.infer<typeof Unreplicated>;
 
-/** How many of all are fine. */
+/** How many things are fine (`ok`), and how many there are in total (`of`). */
 export const Count = z.object({ ok: z.number(), of: z.number() });
 export type Count = z.infer<typeof Count>;
 
@@ -137,42 +166,49 @@ export type Count = z.infer<typeof Count>;
 export const NamedRepair = z.object({ name: z.string(), target: z.string().optional() });
 export type NamedRepair = z.infer<typeof NamedRepair>;
 
-/** What explains a bad answer, and what to do about it. Alerts keep this part of a result. */
+/** The fields of a result that explain a failure and say what to do about it. Alerts store these fields. */
 export const Explanation = z.object({
-  /** For a value such as `2/3`. */
+  /** The two numbers of a value such as `2/3`. */
   count: Count.optional(),
-  /** Services that are why it failed; left out without any. */
+  /** The stopped services that have made the check fail, if there are any. */
   stopped: z.array(StoppedService).optional(),
-  /** The fault that explains all others of the module, such as a missing volume: the headline. */
+  /** A fault that explains the module's other faults, such as a missing volume. It becomes the headline. */
   cause: z.string().optional(),
-  /** Applications can't write, however many nodes respond. */
+  /** Set if applications can't write, no matter how many nodes respond. */
   isOutage: z.literal(true).optional(),
   /** One of the module's hosts could not be checked, so a deploy could not be planned either. */
   isPartial: z.literal(true).optional(),
   /** What a person has to do, in sentences. */
   fix: z.string().optional(),
   repair: NamedRepair.optional(),
-  /** The end of the log that shows why, and the full name of its app. Either may be empty. */
+  /**
+   * The end of a log that shows the cause, and the full name of the app that wrote the log. Either field may be empty.
+   */
   log: z.object({ app: z.string(), text: z.string() }).optional(),
-  /** Of an unreachable host, a sentence for each module on it: "Redis still works." */
+  /**
+   * For an unreachable host, this field has a sentence about each of the host's modules, such as "Redis still works."
+   */
   impact: z.array(z.string()).optional(),
 });
 export type Explanation = z.infer<typeof Explanation>;
 
-/** The answer to one check, for the cluster as a whole; `text` names hosts where it matters. */
+/** The result of one check for the whole cluster. `text` names the hosts where that matters. */
 export const CheckResult = z.object({
   check: z.string(),
   answer: CheckStatus,
   value: z.string(),
   text: z.string(),
   ...Explanation.shape,
-  /** The findings that `text` lists; left out with fewer than two. */
+  /** The single findings that `text` lists. It is missing if there are fewer than two. */
   findings: z.array(z.string()).optional(),
-  /** Failures that have nothing to do with each other, each `about` another app or host name; left out without any. */
+  /** Unrelated failures within one check. `about` names the app or the host name that each failure concerns. */
   separate: z.array(Explanation.extend({ about: z.string(), text: z.string() })).optional(),
-  /** The hosts at fault, from checks that tell `restart` and `reboot` which ones can be spared; left out without any. */
+  /** The hosts that are at fault. `restart` and `reboot` use this list to decide which hosts the cluster can spare. */
   faulty: z.array(z.string()).optional(),
-  /** A setting of an adopted module that did not pass. Its answer is `warn` here, so that it stops no change. */
+  /**
+   * Set if a setting of an adopted module has failed its check. The status is then lowered to `warn`, so that it stops
+   * no change.
+   */
   isTolerated: z.literal(true).optional(),
   /** The objects that the check `replicated` has found, if any. A plan names the objects of each node that it takes out. */
   unreplicated: z.array(Unreplicated).optional(),
@@ -184,19 +220,22 @@ export const CheckResult = z.object({
   apps: z.array(AppSummary).optional(),
   /** What the module `backup` has found. */
   backups: BackupOverview.optional(),
-  /** How many hosts have security updates waiting, and for how many days the first of them has; left out: none. */
+  /**
+   * How many hosts have pending security updates, and how many days the oldest update has waited. It is missing if none
+   * is pending.
+   */
   updates: z.object({ hosts: z.number(), days: z.number() }).optional(),
 });
 export type CheckResult = z.infer<typeof CheckResult>;
 
-/** The fields of a result for what a check has measured. */
+/** Converts a measured text or count into the fields `value` and `count` of a result. */
 export function toValue(measured: string | Count): Pick<CheckResult, 'value' | 'count'> {
   return typeof measured === 'string'
     ? { value: measured }
     : { value: `${measured.ok}/${measured.of}`, count: measured };
 }
 
-/** What explains a bad answer, without the keys that have no value. */
+/** Copies only the fields of an Explanation from a result. Fields without a value are left out. */
 export function pickExplanation(explanation: Explanation): Explanation {
   const { count, stopped, cause, isOutage, isPartial, fix, repair, log, impact } = explanation;
   const fields = Object.entries({ count, stopped, cause, isOutage, isPartial, fix, repair, log, impact });
@@ -207,11 +246,13 @@ export function pickExplanation(explanation: Explanation): Explanation {
 export interface HostReport {
   host: string;
   outcome: 'ok' | 'failed' | 'unknown';
-  /** `::fact` lines. */
+  /** The `::fact` lines that the script has printed. */
   facts: Record<string, string>;
-  /** `::check` lines of the host itself, or the results from Hetzner's API. */
+  /**
+   * The `::check` lines that the script has printed. For the host `hetzner`, these are the results from Hetzner's API.
+   */
   checks: ({ id: string } & Pick<CheckResult, 'answer' | 'value' | 'count' | 'text'>)[];
-  /** Why the outcome is not ok, as a sentence that names the host; empty when it is. */
+  /** Why the outcome is not `ok`, as a sentence that names the host. It is empty if the outcome is `ok`. */
   reason: string;
 }
 
@@ -222,21 +263,24 @@ export interface CheckReport {
   hosts: (Pick<HostReport, 'host' | 'outcome' | 'reason'> & { fix?: string | undefined })[];
 }
 
-/** IDs of the checks that must pass before this. */
+/** Returns the IDs of the checks that must pass before the operation `gate`. */
 export function listGating(checks: readonly CheckSpec[], gate: Gate): string[] {
   return checks.filter(({ gates }) => gates?.includes(gate)).map(({ id }) => id);
 }
 
 /**
- * The result whose cause is the headline. A service's own error comes last: a fault of the host or of the whole cluster,
- * such as a missing volume, would explain it.
+ * Finds the result whose cause becomes the headline. A service's own error is the last choice, because a fault of the
+ * host or the cluster, such as a missing volume, would explain that error.
  */
 export function findCausal(results: readonly CheckResult[]): CheckResult | undefined {
   const causal = results.filter(({ answer, cause }) => !isPassing(answer) && cause !== undefined);
   return causal.find(({ isOutage }) => isOutage) ?? causal.find(({ stopped }) => stopped === undefined) ?? causal[0];
 }
 
-/** The results by which applications can't write: the service refuses, or nothing serves them any more. */
+/**
+ * Returns the results which show that applications can't write, because the service refuses writes or no node serves
+ * clients.
+ */
 export function findOutages(checks: readonly CheckSpec[], results: readonly CheckResult[]): CheckResult[] {
   const vital = checks.filter(({ isVital }) => isVital).map(({ id }) => id);
   return results.filter(({ check, count, isOutage }) => isOutage ?? (vital.includes(check) && count?.ok === 0));

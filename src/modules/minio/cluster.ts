@@ -12,7 +12,7 @@ const Peer = z.object({
   host: text,
   state: text,
   version: text,
-  /** Numbers of drives. */
+  /** `all`, `ok` and `healing` count the node's drives. */
   all: wholeNumber,
   ok: wholeNumber,
   healing: wholeNumber,
@@ -36,7 +36,7 @@ const MINIO = {
     parity: wholeNumber,
     servers: groups(Peer).refine((peers) => peers.length > 0),
     healed: flag(),
-    /** We deployed it. */
+    /** True if KeyBuzz has deployed the node. */
     ours: flag().optional(),
     'missing-drive': text.optional(),
     unowned: flag().optional(),
@@ -47,7 +47,7 @@ type Server = ReportOn<typeof MINIO>;
 /** The admin API, which needs a login, unlike the health endpoints. */
 const ADMIN_API = { program: 'MinIO', key: 'minio.info', facts: {} };
 
-/** `own`: no drive is on the system's file system. */
+/** The fact `own` is true if no drive is on the system's file system. */
 const DRIVES = { ...DISK, facts: { ...DISK.facts, own: flag() } };
 
 /** What a failed request to the S3 endpoint means, by the fact `entry`. */
@@ -73,7 +73,10 @@ function requireJoined(server: Server): Server {
   return { ...server, problem: server.problem ?? waiting };
 }
 
-/** A node that can't tell how it sees the cluster, as it waits for a silent one, is not at fault. */
+/**
+ * Adds the problem of a node whose admin API gave no result. That problem is `unknown` and no fault, because the node
+ * may only be waiting for an unreachable node.
+ */
 function requireLogin(server: Server, reports: readonly HostReport[]): Server {
   const { problem } = readReport(ADMIN_API, server.host, reports);
   return { ...server, problem: server.problem ?? (problem?.answer === 'unknown' ? problem : undefined) };
@@ -88,11 +91,11 @@ export function readCluster(site: Site<'servers'>, reports: readonly HostReport[
   return {
     platform: site.platform,
     servers,
-    /** The same, for checks that need them to have joined the others. */
+    /** The nodes, for checks that need each node to have joined the others. */
     joined,
-    /** The same, for checks that also need their view of the cluster. */
+    /** The nodes, for checks that also need each node's view of the cluster. */
     views: joined.map((server) => requireLogin(server, reports)),
-    /** Every node in every view. */
+    /** Every node as each of the nodes sees it. */
     peers: servers.flatMap(({ known }) => known.servers ?? []),
     /** A heal covers all nodes, and is recorded on the one that ran it. */
     isHealed: servers.some(({ known }) => known.healed),

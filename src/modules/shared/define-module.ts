@@ -11,7 +11,7 @@ import { chooseRepair, listRepairTasks, withSafeRepair, type Repair } from './re
 import { findSite, listMembers, withAnySize, type Site } from './roles.ts';
 import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
 
-/** What a module does for a command, in order. `host` is the one that the command names, if any. */
+/** Returns a module's tasks for a command, in order. `host` is the host that the command names, if any. */
 export type Tasks<R extends string> = (site: Site<R>, host?: string) => Task[];
 
 type Derived =
@@ -34,20 +34,20 @@ type Defaulted = 'requires' | 'locks' | 'credentials' | 'guard';
 export interface Definition<R extends string, State>
   extends Omit<Module, Derived | Defaulted>, Partial<Pick<Module, Defaulted>> {
   roles?: Readonly<Record<R, Role>>;
-  /** Every host that it touches; default: those of its roles. */
+  /** Returns every host that the module touches. Defaults to the hosts of its roles. */
   hosts?: (site: Site<R>) => readonly Host[];
-  /** What all of its scripts get, besides HOST and ADDRESS. */
+  /** Returns the inputs that all of the module's scripts get, in addition to HOST and ADDRESS. */
   inputs?: (site: Site<R>) => Inputs;
-  /** The scripts that report to `read`. */
+  /** Returns the status scripts, whose reports `read` gets. */
   status: (site: Site<R>) => HostScript[];
-  /** Parses their facts for the checks. */
+  /** Parses the facts of the status scripts into the state that the checks judge. */
   read: (site: Site<NoInfer<R>>, reports: readonly HostReport[]) => State;
   checks: readonly Check<State>[];
-  /** By command: `deploy`, `deploy --prune`. */
+  /** The module's tasks by command, such as `deploy` or `deploy --prune`. */
   operations?: Readonly<Record<string, Tasks<R>>>;
-  /** With them, the module also has the operation `repair`, deployed or adopted. */
+  /** A module with repairs also gets the operation `repair`, whether it is deployed or adopted. */
   repairs?: readonly Repair<NoInfer<R>, NoInfer<State>>[];
-  /** With it, the module also has the operations `adopt` and `adopt --undo`. */
+  /** A module with this field also gets the operations `adopt` and `adopt --undo`. */
   adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
   leave?: (site: Site<R>, restarted: Restarted) => Task[];
   rejoin?: (site: Site<R>, restarted: Restarted) => Task[];
@@ -111,7 +111,10 @@ function withClusterPorts(module: Module): Module {
   };
 }
 
-/** Makes a module of its definition. By default it requires no other, has no credentials, and takes the lock of its name. */
+/**
+ * Builds a module from its definition. By default, a module requires no other module, has no credentials, and takes the
+ * lock that has its name.
+ */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
   const { hosts, inputs, status, read, repairs = [], adoption, leave, rejoin, catchUp, ...data } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;

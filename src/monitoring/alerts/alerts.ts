@@ -101,7 +101,7 @@ export function openAlerts(store: LogStore, queues: Queues, warn: EngineOptions[
 /** Alerts and the monitor's results, for commands, the bot and the terminal. */
 export type Alerts = ReturnType<typeof assembleAlerts>;
 
-/** Every method throws ExternalError when Redis does not answer. */
+/** Opens the alerts for a process. Every method throws ExternalError if Redis doesn't answer. */
 export function assembleAlerts({ store, queues }: Base, options: EngineOptions) {
   const { prefix, warn } = options;
   const alerts = openAlerts(store, queues, warn);

@@ -57,7 +57,7 @@ interface Draft {
   state: SubjectState;
   events: AlertEvent[];
   changed: Alert | undefined;
-  /** The checks are repeated regularly, each time with other evidence. */
+  /** True if the checks are repeated regularly, each time with a new text. */
   isRepeated: boolean;
 }
 
@@ -353,7 +353,9 @@ function decide(draft: Draft, input: Exclude<AlertInput, Observed>): void {
   }
 }
 
-/** The state of a subject after an input. Pure: the same inputs always make the same alerts. */
+/**
+ * Returns the state of a subject after an input. The function is pure, so the same inputs always give the same alerts.
+ */
 export function reduceAlerts(state: SubjectState, input: AlertInput): Reduced {
   const isRepeated = input.type === 'observed' && input.rule.isRepeated;
   const draft: Draft = { at: input.at, state, events: [], changed: undefined, isRepeated };

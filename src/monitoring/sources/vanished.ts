@@ -11,9 +11,9 @@ import type { Round } from './round.ts';
 // A service or app that ran before and is gone alerts until it is back, or until somebody acknowledges the alert.
 
 const Seen = z.object({
-  /** `host/service`, or `namespace/app`. */
+  /** The name has the form `host/service` or `namespace/app`. */
   name: z.string(),
-  /** When it was last listed, ISO 8601, UTC. */
+  /** When the service or app was last listed, in ISO 8601 and UTC. */
   at: z.string(),
   isGone: z.boolean(),
   /** An app has no `service`. */
