@@ -38,7 +38,10 @@ export interface BotParts {
   limits?: RateLimitSettings;
   /** Called once Slack has responded. */
   onWorkspace?: (workspace: Workspace) => void;
-  /** Returns the people whom an unacknowledged alert of this subject mentions. By default, it mentions nobody. */
+  /**
+   * Returns the people to mention if nobody acknowledges an alert of this subject. Without this function, nobody is
+   * mentioned.
+   */
   findOnCall?: (subject: string) => Text;
   /** Gathers the daily digest. Without this function, no digest is posted. */
   gatherDigest?: DigestReporterParts['gather'];

@@ -71,10 +71,7 @@ async function waitUntilOff(api: ApiSession, context: PowerOffContext): Promise<
   }
 }
 
-/**
- * Waits until no port accepts connections. This proves that the server which is off really is the server with this
- * address.
- */
+/** Waits until no port at the host's address accepts connections. This proves that the right server was powered off. */
 async function waitUntilUnreachable(
   api: ApiSession,
   { work, retryMs, startMs, timeoutMs, openPorts }: PowerOffContext,

@@ -178,8 +178,8 @@ async function waitUntilDone(
       if (problem === undefined) return true;
       retryAtMs = isLost(problem) ? performance.now() + settlingMs : 0;
     }
-    // The step doesn't give up while a lost request may still arrive. The response may only have been lost because this
-    // process was paused.
+    // The step doesn't give up while Hetzner may still carry out a request that got no response. That request may only
+    // have timed out because this process was paused.
     if (isLast && !isSettling) {
       throw problem ?? refuse(`Hetzner has not finished the ${request}.`, 'Check the server in the Hetzner Console.');
     }

@@ -9,7 +9,7 @@ import type { LogStore } from './store/run-log.ts';
 
 interface InstallationParts {
   store: LogStore;
-  /** The file with the installation ID. Without it, only this process remembers the ID. */
+  /** The file with the installation ID. If no file is given, only this process remembers the ID. */
   file: string | undefined;
   warn: (what: string, error: unknown) => void;
 }

@@ -33,7 +33,10 @@ export interface WorkerSettings extends Pick<WorkerContext, 'stepKinds' | 'trace
   knownHostsFile: string;
   userKnownHostsFile?: string | undefined;
   credentialsDirectory: string;
-  /** The file with the installation ID. Without it, a loss of Redis's data is only noticed while this worker runs. */
+  /**
+   * The file with the installation ID. If no file is given, a loss of Redis's data is only noticed while this worker
+   * runs.
+   */
   installationFile?: string;
   /** The secrets in the worker's configuration. They are redacted in the output of hosts. */
   secrets?: readonly Secret[];
@@ -85,8 +88,8 @@ async function openCheckedCredentials(settings: WorkerSettings): Promise<Credent
 }
 
 /**
- * Waits until Redis answers. It never gives up, because that would also end the bot of `keybuzz start`, which tells
- * people that Redis is down. Throws RedisAccessError if Redis refuses the login.
+ * Waits until Redis answers, without a deadline. Under `keybuzz start`, a worker that exits also ends the bot, which
+ * could then no longer tell people that Redis is down. Throws RedisAccessError if Redis refuses the login.
  */
 async function waitForRedis(redis: Redis, { sweepMs, warn }: WorkerSettings): Promise<void> {
   for (;;) {

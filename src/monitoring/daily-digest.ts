@@ -19,8 +19,8 @@ const ATTEMPTS = 14;
 const AHEAD_MS_MAX = 2 * DAY_MS;
 
 /**
- * Returns the day whose digest is due now or was due last, such as `2026-11-28`, in the digest's time zone. A digest
- * counts as due two hours before its time.
+ * Returns the day of the newest digest that is due, such as `2026-11-28`, in the digest's time zone. A job that starts
+ * up to two hours too early still gets the day for which it was scheduled.
  */
 export function dueDay(nowMs: number, { at, zone }: DigestTime): string {
   const { time, stamp } = localTime(nowMs + EARLY_MS, zone);

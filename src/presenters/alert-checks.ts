@@ -11,7 +11,7 @@ import { APPS_MODULE } from '../modules/contract/apps.ts';
 import { pickExplanation, type CheckResult } from '../modules/contract/checks.ts';
 import { SERVICES_MODULE } from '../modules/contract/services.ts';
 
-/** The modules that collect unrelated things, so that one failure says nothing about the next. */
+/** The modules whose checks cover many independent services or apps. Their failures have no common cause. */
 export const COLLECTIONS = [SERVICES_MODULE, APPS_MODULE];
 
 /** True if the alert's message lists each of its failures, instead of naming one common cause. */

@@ -69,8 +69,8 @@ function assessModule(
 }
 
 /**
- * Assesses a module together with its monitored parts. If a part is degraded, or unknown while the module is fine, the
- * part's state is returned.
+ * Assesses a module together with the monitored modules that are `partOf` it. A degraded part decides the state. An
+ * unknown part only decides it if the module itself needs no attention.
  */
 function assessWithParts(
   whole: PlatformFacts['modules'][number],

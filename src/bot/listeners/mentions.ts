@@ -48,8 +48,7 @@ function commandIn({ event }: Mention, botUserId: string): string | undefined {
 }
 
 /**
- * True if a person has just written the message. An edited message arrives again with another event ID, and must not
- * run again.
+ * True for a new message from a person. An edited message arrives again with another event ID, and must not run again.
  */
 function isNewFromPerson({ event: { user, bot_id, subtype, edited } }: Mention): boolean {
   const isBot = user === undefined || bot_id !== undefined || subtype === 'bot_message';

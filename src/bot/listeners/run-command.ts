@@ -23,7 +23,7 @@ export interface InteractionParts extends DeliveryParts {
   responseUrls: ResponseUrls;
 }
 
-/** A command is tried this often, so that the person gets an answer despite a short outage of Redis. */
+/** A command is tried this many times, so that the person gets an answer despite a short outage of Redis. */
 const ATTEMPTS = 3;
 const PAUSE_MS = 1000;
 /** Matches `--code` with its value. It also matches a long dash, because phones turn `--` into one. */
@@ -112,8 +112,9 @@ function reportWait(parts: InteractionParts, interaction: Interaction): void {
 }
 
 /**
- * Has a worker execute the command, and returns the answer, or undefined if no answer is needed. It only throws
- * ExternalError, or because the bot stops. It is safe to repeat, because the interaction's key makes it idempotent.
+ * Sends the command to a worker, and returns the answer, or undefined if no answer is needed. It throws only two
+ * errors: ExternalError, and the signal's reason when the bot stops. It is safe to repeat, because the interaction's
+ * key makes it idempotent.
  */
 async function answerOnce(parts: InteractionParts, interaction: Interaction): Promise<Message | undefined> {
   const { engine, execute, logger, workspace, clock, signal } = parts;

@@ -102,7 +102,9 @@ function actions({ may }: Home): ActionsBlock {
   };
 }
 
-/** Draws one person's home tab. What needs the person comes first, and empty sections are left out. */
+/**
+ * Draws one person's home tab. The runs and alerts that wait for the person come first. Empty sections are left out.
+ */
 export function homeView(home: Home): HomeView {
   const { waiting, alerts, lastChange, howToBeMapped, may } = home;
   const needs = [...waiting.map(waitingRow), ...alerts.flatMap((alert) => alertRow(alert, may.acknowledge))].slice(

@@ -138,7 +138,7 @@ export const SILENCE_MODAL = {
 const SILENCE_REASON_CHARS_MAX = 500;
 
 /**
- * The form that asks for the end and the reason of a silence. It carries only `alert`, because rights are checked when
+ * The form that asks how long to silence an alert, and why. It carries only `alert`, because rights are checked when
  * the form is submitted.
  */
 export function silenceModal(alert: string, nowMs: number): ModalView {
@@ -188,8 +188,9 @@ export function messageModal(title: string, message: Message): ModalView {
 export const CONFIRM_MODAL = { callback: 'keybuzz_confirm', name: 'name', code: 'code' } as const;
 
 /**
- * The form that confirms an approval. It asks for the name of what a destructive run is about, and for a one-time code
- * if the policy requires one. `value` is the value of the clicked button, `<run> <approval>`.
+ * The form that confirms an approval. For a destructive run, the person must type the run's subject, such as `redis`.
+ * The form also asks for a one-time code if the policy requires one. `value` is the value of the clicked button, `<run>
+ * <approval>`.
  */
 export function confirmModal(
   value: string,

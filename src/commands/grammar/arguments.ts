@@ -105,7 +105,9 @@ export function isKnownApp(word: string, apps: readonly string[]): boolean {
   return apps.some((app) => app === word || app.endsWith(`/${word}`));
 }
 
-/** A name of this length always resembles some module's name, so it is never taken for a typo. */
+/**
+ * A word of at most this length is never treated as a typo, because any word that short is close to some module's name.
+ */
 const SHORT_NAME_LENGTH = 3;
 
 /**

@@ -60,7 +60,7 @@ const BREAK_GLASS = {
   summary: 'run without approval, even during a freeze; needs a reason, and a review afterwards',
 } as const satisfies Flag;
 
-/** The flags of a command that changes hosts, and that a person may need when no approver is awake. */
+/** The flags that let a person run a command without approval in an emergency. */
 export const BREAK_GLASS_FLAGS = { code: CODE, 'break-glass': BREAK_GLASS } as const;
 
 /** The fix for an invalid command if there is no better advice: "Usage: cancel <run>". */

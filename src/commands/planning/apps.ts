@@ -4,9 +4,9 @@ import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
 
 /**
- * Looks an app's namespace up among the apps that were last seen. If that doesn't settle the namespace, the result is
- * `*`, and the cluster decides later. With `isNamespaceNeeded`, which is for a policy that tells namespaces apart, the
- * result is empty instead.
+ * Finds the namespace of a typed app among the apps that were last seen. If no app or several apps have that name, the
+ * namespace is `*`, which makes the script search all namespaces. `isNamespaceNeeded` is true if the policy has rules
+ * for single namespaces. A namespace that was not found is then empty instead of `*`.
  */
 export function locateApp(typed: string, known: readonly string[], isNamespaceNeeded: boolean): AppTarget {
   const [only = '', ...others] = typed.includes('/') ? [typed] : known.filter((app) => splitName(app).name === typed);

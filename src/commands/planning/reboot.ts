@@ -42,7 +42,8 @@ export function checksAround(module: Module, host: Pick<Host, 'name'>, work: str
  */
 export function withLifeCycle(work: Step[], restarted: Restarted, sources: PlanSources): Step[] {
   const clusters = modulesOn({ name: restarted.host }, sources).filter((module) => module.cloud === undefined);
-  // The load balancers are always included, even if the inventory has no hosts for some of them.
+  // The host must leave its load balancers even if the inventory lacks the hosts of another load balancer, so
+  // `modulesOn` is not used here.
   const balancers = sources.modules.filter((module) => module.cloud !== undefined);
   const listSteps = (part: 'leave' | 'rejoin' | 'catchUp', modules: readonly Module[]) =>
     modules.flatMap((module) =>

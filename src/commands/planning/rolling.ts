@@ -37,8 +37,9 @@ function rebootIfNeeded(host: Host): Step[] {
 }
 
 /**
- * Checks again that the cluster can spare the host, because the cluster may have changed during the installation. The
- * module's own checks are only required if it has a primary, because only a replica can leave without making them fail.
+ * Checks again that the cluster can spare the host, because the cluster may have changed during the installation. By
+ * then, the host's node has left its cluster. In a cluster with a primary, that node is a healthy replica, so the
+ * module's checks must pass as well. In other clusters, a node that has left makes those checks fail.
  */
 function finalCheck({ name, checks }: Module, host: Host): Step {
   const must = checks.some(({ id }) => id === ONE_PRIMARY) ? listGating(checks, 'restart') : [];

@@ -36,8 +36,8 @@ export function maySeeAlert(viewer: Viewer, subject: string): boolean {
 type AlertReply = Extract<Reply, { kind: 'alert' }>;
 
 /**
- * Removes the apps' logs from a subject. `--json` prints the whole reply, but only people who may use `logs` may read
- * those logs.
+ * A failed check of an app may quote the app's log. This function removes those quotes, because `--json` prints the
+ * whole reply, and only people who may use `logs` may read them.
  */
 function withoutLogs(state: SubjectState): SubjectState {
   const clear = <T extends Explanation>(checks: Record<string, T>): Record<string, T> =>
@@ -71,7 +71,7 @@ function prepareDecision(
   };
 }
 
-/** Prepares `alerts --test`. A test alert pages people, so only a person who may acknowledge the alert may open it. */
+/** Prepares `alerts --test`. A test alert pages people, so only a person who may acknowledge the alert may raise it. */
 function prepareTest(context: RequestContext): Permitted {
   const { alerts: store } = context.engine;
   return {

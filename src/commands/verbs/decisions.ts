@@ -89,11 +89,11 @@ export const approve: Verb = verb({
       throw usageError('Only the ID of an approval request can follow the run.', fix);
     }
     await refuseChangesWhileFrozen(context, run, text);
-    // The decision always names its request, so that it can't decide a newer request that replaces this request
-    // meanwhile.
+    // If the person has typed no approval ID, the current ID is filled in. The approval then can't apply to a plan that
+    // changes meanwhile.
     const decision = { ...buildDecision(context, run), approval: args.approval || (run.approval?.id ?? '') };
     if (approvalEvent(run, decision, engine.nowMs()) === undefined) {
-      // The person's approval already counts. Nothing is written, because a write needs the checks below.
+      // The person has already approved this run, so there is nothing to record.
       return { ...granted, run: () => ({ kind: 'decided', decision: 'approved', state: run }) };
     }
     requireConfirmation(context.policy, run, args);

@@ -64,7 +64,7 @@ export async function readFreeze({ redis, keys }: Pick<LogStore, 'redis' | 'keys
   });
 }
 
-/** Opens the freeze switch. Every use of it is recorded in the audit log. */
+/** Returns the methods that start, end and read a freeze. Each start and end is recorded in the audit log. */
 export function openFreeze(store: LogStore): FreezeSwitch {
   const { freeze: key } = store.keys;
   const auditLog = openAuditLog(store);

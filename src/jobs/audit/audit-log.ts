@@ -97,9 +97,10 @@ interface Proposed {
 /** The audit log is append-only. Each entry contains the hash of the entry before it. */
 interface AuditLog {
   /**
-   * Appends the entry that `propose` returns, if it returns one. If another writer appends first, `propose` is called
-   * again. What `propose` reads from the key of its `effect` is therefore current, as long as every writer of that key
-   * uses this method. If the interaction was already handled, the method returns `repeated` without calling `propose`.
+   * Appends the entry that `propose` returns, if it returns one. The entry may come with an `effect`, which is a write
+   * to another key in the same atomic step. If another writer appends first, `propose` is called again. `propose` can
+   * therefore trust what it reads from that key, as long as only this method writes the key. If the interaction was
+   * already handled, the method returns `repeated` without calling `propose`.
    */
   enter(propose: () => Promise<Proposed | undefined>, interaction?: string): Promise<'done' | 'repeated'>;
   /** All entries, oldest first. Throws DefectError when one can't be read. */
@@ -176,8 +177,8 @@ export function openAuditLog({ redis, keys, clock, replicated }: Omit<LogStore, 
     for (;;) {
       const [newest] = await redis.xrevrange(key, '+', '-', 'COUNT', 1);
       const last = { seq: Number.parseInt(newest?.[0] ?? '0', 10), hash: newest?.[1][3] ?? '' };
-      // This test must follow the read of the newest entry. If another process handles the interaction now, ENTER
-      // refuses our write.
+      // The newest entry is read before the idempotency key. If another process handles the interaction after this
+      // line, it appends a newer entry, and the script ENTER then refuses our write.
       if (interaction !== undefined && (await idempotency.isKnown(interaction))) return 'repeated';
       const proposed = await propose();
       if (proposed === undefined) {
@@ -204,7 +205,7 @@ export function openAuditLog({ redis, keys, clock, replicated }: Omit<LogStore, 
   };
 }
 
-/** One sweep enters at most this many ended runs. */
+/** One sweep records at most this many ended runs in the audit log. */
 const ENDS_AT_ONCE = 200;
 
 /** Enters the runs that have ended since the last sweep. Several workers may do so: each run is entered once. */

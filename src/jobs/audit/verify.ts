@@ -29,8 +29,8 @@ export interface Verified {
 }
 
 /**
- * The log of a read-only run may be missing this long before its expiry, because the clock may have been ahead for a
- * while.
+ * A read-only run is deleted when it expires. A log that disappears up to two days earlier is no fault, because the
+ * clock may have been ahead for a while.
  */
 const CLOCK_ERROR_MS = 2 * DAY_MS;
 /** This many logs are read at the same time. */
@@ -67,8 +67,8 @@ async function loggedRuns({ redis, keys }: LogStore): Promise<Set<string>> {
 type End = RunsEnded['runs'][number];
 
 /**
- * Checks that a run's log still contains every last event that the audit log has recorded for the run. All records
- * count, so that a later entry can't override an earlier one.
+ * Checks that a run's log still has the final event that the audit log has recorded for the run. If there are several
+ * such records, each is checked, so that a later record can't override an earlier one.
  */
 function faultOfEnd(run: string, written: readonly WrittenEvent[], ends: readonly End[] = []): AuditFault[] {
   const end = ends.findLast(({ seq, hash }) => written[seq - 1]?.hash !== hash);

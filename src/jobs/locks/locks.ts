@@ -167,8 +167,8 @@ function parseHolder(lock: string, text: string): Holder {
 }
 
 /**
- * Opens the locks. They only send short commands over `redis`. Every method throws ExternalError if Redis doesn't
- * answer.
+ * Returns the methods that take and release locks. They only send short commands over `redis`. Every method throws
+ * ExternalError if Redis doesn't answer.
  */
 export function openLocks(redis: Redis, prefix: string): Locks {
   const keys = createKeys(prefix);

@@ -61,7 +61,10 @@ if ARGV[5] == '1' then redis.call('ZADD', KEYS[6], ARGV[3], ARGV[2]) end
 if ARGV[5] == '0' then redis.call('ZREM', KEYS[6], ARGV[2]) end
 return 1 + redis.call('HSET', KEYS[4], ARGV[2], ARGV[#ARGV - 2])`;
 
-/** Returns the time from which the sweep looks after a run, in epoch ms. Returns undefined for a run that has ended. */
+/**
+ * Returns the earliest time at which the sweep should wake a worker for the run, in epoch ms. Returns undefined for a
+ * run that has ended.
+ */
 function dueMs(state: RunState): number | undefined {
   if (state.status === 'ended') return undefined;
   if (state.cancel !== undefined || state.abandon !== undefined) return 0;

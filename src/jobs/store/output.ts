@@ -50,8 +50,8 @@ function addLogs(host: HostState, output: string): HostState {
 }
 
 /**
- * Adds stored logs to a run that has ended or is paused. These are the logs that the person asked for, or that explain
- * a failure. Expired logs stay missing.
+ * Returns the state of an ended or paused run with the logs of services and apps that its scripts have printed. Those
+ * logs are stored outside the run log, and are missing once they have expired.
  */
 export async function withLogs(store: LogStore, state: RunState): Promise<RunState> {
   if (state.status !== 'ended' && state.status !== 'paused') return state;

@@ -21,7 +21,7 @@ export type Propose = (state: RunState) => EventBody | readonly EventBody[] | un
 /** Returns the event that follows from a state alone. It is written together with the events that led to that state. */
 type Follow = (state: RunState) => EventBody | undefined;
 
-/** One write holds at most this many events. The next write continues a longer chain. */
+/** One write holds at most this many events. If more events follow, the next write appends them. */
 const EVENTS_AT_ONCE_MAX = 20;
 
 /** One run's log as one process sees it. */

@@ -50,8 +50,8 @@ async function chooseRepair({ context, state, signal }: ReadJob): Promise<NamedR
   const first = plan.steps.findIndex(
     (step) => step.kind === 'script' && isChange(step) && step.repair?.name === begun?.name,
   );
-  // Once the first change is done, the repair's safety rule is no longer tested, because it would take the repair's own
-  // work for an obstacle.
+  // Once the repair has made its first change, its `refuse` function is no longer called. That function would mistake
+  // the repair's own work for a reason to refuse.
   if (begun !== undefined && state.steps[first]?.status === 'ok' && !awaitsSecondPlan(state, begun)) return begun;
 
   const deployed = getModule(context, plan.module);

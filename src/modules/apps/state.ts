@@ -42,8 +42,9 @@ const LISTS = {
 };
 
 /**
- * Joins the items of each list into one fact, which is empty if items are missing. `report_list` in app_status.py
- * prints the items.
+ * The status script prints each app, pod and certificate as a fact of its own (see `report_list` in app_status.py).
+ * This function joins them into one JSON list for each kind. If a list has arrived incomplete, its fact is an empty
+ * string.
  */
 function joinLists(report: HostReport): HostReport {
   const lists = Object.keys(LISTS).map((list): [string, string] => {

@@ -36,9 +36,9 @@ export interface CheckSpec {
   /** Exactly what the check tests, such as "all three Sentinels name the same address, and ROLE there is master". */
   criterion: string;
   /**
-   * The operations that only start if the check passes. `failover` is a failover, a drill, or a restart or reboot that
-   * moves a primary, and the check must pass again afterwards. `restart` is the restart or reboot of a node that still
-   * responds. `reboot` is the reboot of a node of an adopted cluster.
+   * The situations in which the check must pass before the work starts. `failover` applies whenever a primary is moved
+   * or killed, and the check must then pass again afterwards. `restart` applies when a node that still responds is
+   * restarted or rebooted. `reboot` also applies when a node of an adopted cluster is rebooted.
    */
   gates?: readonly Gate[];
   /**
@@ -63,8 +63,8 @@ export interface CheckSpec {
    */
   isBeyondDeploy?: true;
   /**
-   * The operations that are refused while the check fails with a cause, because they would hang or do harm. `restart`
-   * includes a reboot.
+   * The operations that would hang or do harm while the check fails. They are only refused if the result names a
+   * `cause`, such as a missing volume. `restart` includes a reboot.
    */
   forbids?: readonly ('deploy' | 'restart')[];
   /**

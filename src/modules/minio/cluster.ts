@@ -91,9 +91,9 @@ export function readCluster(site: Site<'servers'>, reports: readonly HostReport[
   return {
     platform: site.platform,
     servers,
-    /** The nodes, for checks that need each node to have joined the others. */
+    /** All nodes, where a node that is still waiting for the others has a `problem`. */
     joined,
-    /** The nodes, for checks that also need each node's view of the cluster. */
+    /** All nodes as in `joined`, where a node whose admin API gave no result has a `problem`, too. */
     views: joined.map((server) => requireLogin(server, reports)),
     /** Every node as each of the nodes sees it. */
     peers: servers.flatMap(({ known }) => known.servers ?? []),

@@ -57,7 +57,10 @@ interface Draft {
   state: SubjectState;
   events: AlertEvent[];
   changed: Alert | undefined;
-  /** True if the checks are repeated regularly, each time with a new text. */
+  /**
+   * True if the subject is observed at an interval. A check's text may then differ in every round, as "the disk is 96%
+   * full" does.
+   */
   isRepeated: boolean;
 }
 

@@ -7,7 +7,7 @@ const firstWord = (value: string): string => value.split(' ', 1).join('');
 const COMMANDS = {
   /** `value` is the run and its approval, so that a click on an old message can't approve a newer plan. */
   approve: (value: string) => `approve ${value}`,
-  /** Approves a run through a form, which can ask for a one-time code or for the name of what can lose data. */
+  /** Approves a run through a form, in which the person types a one-time code or the subject of a destructive run. */
   confirm: (value: string) => `approve ${value}`,
   /** Shows who may approve a run. */
   who: (value: string) => `runs ${value}`,
@@ -27,7 +27,7 @@ const COMMANDS = {
   alert_deploy: (value: string) => `deploy ${value}`,
   /** `value` is the alert and a time. */
   silence: (value: string) => `silence ${value}`,
-  /** Opens a form that asks for the end of the silence. */
+  /** Opens a form that asks how long the silence should last. */
   silence_until: (value: string) => `silence ${value} <time>`,
   unsilence: (value: string) => `unsilence ${value}`,
   /** `value` is the whole command. */

@@ -130,7 +130,7 @@ export interface ChangeGroup {
 export function groupChanges(changes: readonly Change[]): ChangeGroup[] {
   const byHost = groupBy(changes, ({ host }) => host);
   const alike = groupBy(byHost, ([, those]) =>
-    // A change that has a verb is compared without its detail, because the checksum of a file differs from host to
+    // The detail only counts if the plan shows it. The plan shows no checksums of files, which differ from host to
     // host.
     JSON.stringify(
       those.map((change) => [

@@ -27,7 +27,7 @@ export function readableOutput(output: string): string {
     .join('\n');
 }
 
-/** Removes the output and the log excerpts of its scripts from a run, for a person who may not read them. */
+/** Returns a run's state without the scripts' output and log excerpts, for a person who may not read them. */
 export function withoutOutput(state: RunState): RunState {
   const clear = (host: HostState): HostState => ({
     ...host,
