@@ -210,7 +210,7 @@ async function follow({ context, log, signal }: RunJob, step: ScriptStep, host: 
 async function preview(job: ReadJob, step: ScriptStep, host: string): Promise<Found> {
   const { context, state, inspector, installs, signal } = job;
   const module = moduleOfStep(state.plan, step.id);
-  const inputs = getInputs(state, step, host);
+  const inputs = getInputs(state, step, host, job.chosen);
   const fallback = installs.includes(module) ? 'generated' : undefined;
   const result = await runRead(context.pool, getSshTarget(context, host), {
     ...(await loadScriptCall(context, module, { ...step, inputs }, fallback)),

@@ -5,7 +5,7 @@ import type { RunState } from './state.ts';
  * The format of the runs that this version of KeyBuzz starts. Raise it when a plan or an event changes its meaning.
  * The runs of version 1.0.0 have no format number.
  */
-export const RUN_FORMAT = 2;
+export const RUN_FORMAT = 3;
 
 const REASON = 'Another version of KeyBuzz planned this run, and this version may misread its steps.';
 

@@ -115,9 +115,12 @@ export function listPeers(turn: Turn, turns: readonly Turn[]): Turn[] {
   );
 }
 
-/** A script's inputs on a host. APPROVED is empty until there is a plan. */
-export function getInputs(state: RunState, step: ScriptStep, host: string): Inputs {
-  const inputs = step.work.find((work) => work.host === host)?.inputs ?? {};
+/**
+ * Returns a script's inputs on a host. They include the worker's choice for the step, which by default is the choice of the latest
+ * preview. APPROVED is empty until there is a plan.
+ */
+export function getInputs(state: RunState, step: ScriptStep, host: string, chosen = state.preview?.chosen): Inputs {
+  const inputs = { ...step.work.find((work) => work.host === host)?.inputs, ...chosen?.[step.id]?.inputs };
   if (step.getsApproved !== true) return inputs;
   return {
     ...inputs,

@@ -16,6 +16,7 @@ import { nameHost } from '../run/preview.ts';
 import { saveKnownNames } from '../store/known-names.ts';
 import { isRedisFailure } from '../store/redis.ts';
 import { redactResult, withoutLog } from '../../modules/contract/redaction.ts';
+import type { Fallback } from './credentials.ts';
 import { loadScriptCall } from './script-call.ts';
 import { HOSTS_AT_ONCE, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
@@ -51,12 +52,13 @@ async function runProbe(
   module: Module,
   probe: Probe,
   signal: AbortSignal,
+  fallback: Fallback = 'imported',
 ): Promise<ProbeResult> {
   const { host } = probe;
   try {
     const scriptHash = context.assemble(probe.script).hash;
     const result = await runRead(context.pool, getSshTarget(context, host), {
-      ...(await loadScriptCall(context, module.name, { ...probe, scriptHash }, 'imported')),
+      ...(await loadScriptCall(context, module.name, { ...probe, scriptHash }, fallback)),
       mode: 'read',
       timeoutSeconds: probe.timeoutSeconds,
       signal,
@@ -117,6 +119,8 @@ interface CheckRequest {
   hosts?: readonly string[] | undefined;
   /** The results keep the log lines that they quote. Such results must not get into a run log. */
   keepsLogs?: boolean;
+  /** Where the credentials come from that the module's file lacks. Defaults to `imported`. */
+  fallback?: Fallback | undefined;
 }
 
 /** All that one round of a module's checks has found. */
@@ -145,7 +149,7 @@ export async function runChecks(
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const probes = module.probes(inventory).filter(({ host }) => isIncluded(host));
   const [own, outside, cloud, git] = await Promise.all([
-    queue.addAll(probes.map((probe) => () => runProbe(context, module, probe, signal))),
+    queue.addAll(probes.map((probe) => () => runProbe(context, module, probe, signal, request.fallback))),
     Promise.all((module.outsideProbes?.(inventory) ?? []).map((probe) => runProbe(context, module, probe, signal))),
     hosts === undefined ? probeCloud(context, module, signal) : [],
     probeGit(context, module),

@@ -4,6 +4,7 @@ import type { Secret } from '../../core/secret.ts';
 import type { Repository } from '../../git/repository.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
+import type { Choices } from '../../modules/contract/facts.ts';
 import type { Module, Inspector } from '../../modules/contract/module.ts';
 import type { Step, StepsByKind } from '../../modules/contract/plan.ts';
 import type { AssembledScript, SshPool, SshTarget } from '../../ssh/index.ts';
@@ -60,6 +61,8 @@ export interface ReadJob {
   inspector: Inspector;
   /** The names of the modules that the run installs. Their missing credentials are generated. */
   installs: readonly string[];
+  /** The choices for the steps of the preview that is being taken. The run log doesn't have them yet. */
+  chosen?: Choices['chosen'];
   /** Aborts when the worker must stop. */
   signal: AbortSignal;
 }

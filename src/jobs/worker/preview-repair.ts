@@ -2,25 +2,16 @@ import { RefusedError } from '../../core/errors.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import { isPassing, type CheckResult, type NamedRepair } from '../../modules/contract/checks.ts';
 import { sentenceOfChecks } from '../../modules/contract/findings.ts';
-import type { Module } from '../../modules/contract/module.ts';
-import { isChange, type Step, BOT_ITSELF } from '../../modules/contract/plan.ts';
+import type { ChosenRepair, Module } from '../../modules/contract/module.ts';
+import { isChange } from '../../modules/contract/plan.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
-import type { Problem } from '../run/events.ts';
 import { readManagement } from '../store/managed-modules.ts';
 import { hasTouched } from '../run/next-action.ts';
-import { toProblem } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
 import { runChecks } from '../steps/checks.ts';
 import { getModule, type ReadJob } from '../steps/worker-context.ts';
-import { isRedisFailure } from '../store/redis.ts';
 
 const code = 'KEYBUZZ_REPAIR_UNSAFE';
-
-/** True if the repair needs a step's work on this host. A step that belongs to no repair is always needed. */
-export function isPartOf(repair: NamedRepair | undefined, step: Step, host: string): boolean {
-  if (step.kind !== 'script' || step.repair === undefined) return true;
-  return step.repair.name === repair?.name && (!step.repair.isOnTarget || host === repair.target);
-}
 
 /** True until the repair's step with `isPlannedAgain` has begun. The safety rule must also hold for what earlier steps found. */
 function awaitsSecondPlan({ plan, steps }: RunState, { name }: NamedRepair): boolean {
@@ -44,15 +35,18 @@ function nothingToRepair(module: Module, results: readonly CheckResult[]): Refus
  * Returns the repair for the target that was typed, or else the first repair that a check names. A run that has begun stays with
  * its repair. Throws RefusedError if there is no repair, or if its safety rule forbids it.
  */
-async function chooseRepair({ context, state, signal }: ReadJob): Promise<NamedRepair> {
+export async function chooseRepair({ context, state, signal }: ReadJob): Promise<Omit<ChosenRepair, 'refusal'>> {
   const { plan } = state;
   const begun = hasTouched(state) ? state.preview?.repair : undefined;
   const first = plan.steps.findIndex(
     (step) => step.kind === 'script' && isChange(step) && step.repair?.name === begun?.name,
   );
   // Once the repair has made its first change, its `refuse` function is no longer called. That function would mistake
-  // the repair's own work for a reason to refuse.
-  if (begun !== undefined && state.steps[first]?.status === 'ok' && !awaitsSecondPlan(state, begun)) return begun;
+  // the repair's own work for a reason to refuse. For the same reason, the repair keeps its choice.
+  const firstStep = state.steps[first];
+  if (begun !== undefined && firstStep?.status === 'ok' && !awaitsSecondPlan(state, begun)) {
+    return { ...begun, choice: state.preview?.chosen?.[firstStep.id] ?? {} };
+  }
 
   const deployed = getModule(context, plan.module);
   const management = await readManagement(context.store, deployed.name);
@@ -62,21 +56,9 @@ async function chooseRepair({ context, state, signal }: ReadJob): Promise<NamedR
   }
   const [module = deployed] = withAdopted([deployed], management === 'adopted' ? [deployed.name] : []);
   const { results, reports } = await runChecks(context, { module }, signal);
-  const choice = module.chooseRepair?.(context.inventory, reports, begun ?? plan.repairTarget ?? '');
-  if (choice === undefined) throw nothingToRepair(module, results);
-  const { refusal, ...repair } = choice;
+  const found = module.chooseRepair?.(context.inventory, reports, begun ?? plan.repairTarget ?? '');
+  if (found === undefined) throw nothingToRepair(module, results);
+  const { refusal, ...repair } = found;
   if (refusal !== undefined) throw new RefusedError(refusal.reason, { code, fix: refusal.fix });
   return repair;
-}
-
-/** Returns the repair that a run carries out, and the reason if it is forbidden. Any other run has neither. */
-export async function previewRepair(job: ReadJob): Promise<{ repair: NamedRepair | undefined; refusals: Problem[] }> {
-  if (job.state.plan.repairTarget === undefined) return { repair: undefined, refusals: [] };
-  try {
-    return { repair: await chooseRepair(job), refusals: [] };
-  } catch (error) {
-    job.signal.throwIfAborted();
-    if (isRedisFailure(error)) throw error;
-    return { repair: job.state.preview?.repair, refusals: [toProblem('', BOT_ITSELF, error)] };
-  }
 }

@@ -21,7 +21,7 @@ import { hashPreview, sortProblems, toProblem, unapprovedChanges, type Preview }
 import { plannedSteps } from '../run/results.ts';
 import type { RunState } from '../run/state.ts';
 import { HOSTS_AT_ONCE, getModule, type ReadJob } from '../steps/worker-context.ts';
-import { isPartOf, previewRepair } from './preview-repair.ts';
+import { makeChoices } from './preview-choices.ts';
 import { previewStep } from './preview-step.ts';
 import { previewRolling } from './preview-turns.ts';
 import { previewUnreplicated } from './preview-unreplicated.ts';
@@ -118,19 +118,19 @@ export async function takePreview(
     return { ...kept, ...taken, problems: [] };
   }
 
-  const { repair, refusals } = await previewRepair(job);
-  const isDue = (step: Step) =>
-    refusals.length === 0 &&
-    !isMeasurement(step) &&
-    (stage === undefined || stageOfStep(state.plan, step.id)?.id === stage);
+  const due = listRemaining(state).filter(
+    ({ step }) => !isMeasurement(step) && (stage === undefined || stageOfStep(state.plan, step.id)?.id === stage),
+  );
+  const { refusals, ...made } = await makeChoices(
+    job,
+    due.map(({ step }) => step),
+  );
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
-  const previewing = listRemaining(state)
-    .filter(({ step }) => isDue(step))
-    .map(({ step, hosts }) => {
-      if (isScript(step) && step.order === 'any') return previewOnAnyHost(job, step, hosts);
-      const needed = hosts.filter((host) => isPartOf(repair, step, host));
-      return queue.addAll(needed.map((host) => () => previewStep(job, step, host)));
-    });
+  const previewing = (refusals.length === 0 ? due : []).map(({ step, hosts }) => {
+    if (isScript(step) && step.order === 'any') return previewOnAnyHost(job, step, hosts);
+    const needed = hosts.filter((host) => made.chosen?.[step.id]?.hosts?.includes(host) ?? true);
+    return queue.addAll(needed.map((host) => () => previewStep({ ...job, chosen: made.chosen }, step, host)));
+  });
   const candidates = (await Promise.all(previewing)).flat();
   const chosen = chooseHosts(candidates);
   const [measurements, unreplicated] = await Promise.all([
@@ -157,6 +157,6 @@ export async function takePreview(
     diffs: previews.flatMap((preview) => preview.diffs).slice(0, DIFFS_MAX),
     problems,
     ...(leftOut.length > 0 && { leftOut }),
-    ...previews.reduce<Choices>((all, { choices }) => ({ ...all, ...choices }), repair ? { repair } : {}),
+    ...previews.reduce<Choices>((all, { choices }) => ({ ...all, ...choices }), made),
   };
 }

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Release } from './apps.ts';
 import { NamedRepair } from './checks.ts';
+import { Choice } from './plan.ts';
 import { portsIn } from './services.ts';
 
 // A script reports facts as `::fact <key> <value>`. Most facts only mean something to the checks of the script's own module.
@@ -16,8 +17,6 @@ export const PreviewFacts = z
     interrupts: Ports,
     /** The change starts a node that will listen on these ports. A cluster refuses this if the node would harm its data. */
     starts: Ports,
-    /** With `starts`, the name of a program that starts instead of the node itself, such as Sentinel. */
-    program: z.string(),
     /** The change takes a serving node out of its cluster, so the run measures the outage. */
     leaves: Flag,
     /** The change reboots the host. */
@@ -50,5 +49,12 @@ export const isSuperseded = (facts: Readonly<Record<string, string>>): boolean =
 export const isExcerpt = (key: string): boolean => /^log\.\d/.test(key);
 
 /** What a preview has chosen for its run. The approval covers these choices, and later steps get them from the run log. */
-export const Choices = z.object({ repair: NamedRepair, release: Release }).partial();
+export const Choices = z
+  .object({
+    repair: NamedRepair,
+    release: Release,
+    /** The choice for each step that needs one, by the step's ID. */
+    chosen: z.record(z.string(), Choice),
+  })
+  .partial();
 export type Choices = z.infer<typeof Choices>;

@@ -4,7 +4,7 @@ import type { Host, Inventory, Platform, Selector } from '../../inventory/index.
 import type { BackupSource } from './backups.ts';
 import type { CheckResult, CheckSpec, HostReport, NamedRepair, CheckReport } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
-import type { HostWork, Step, Inputs } from './plan.ts';
+import type { Choice, HostWork, Step, Inputs } from './plan.ts';
 
 /** A status script to run on one host, for `assess`. */
 export interface Probe extends HostWork {
@@ -74,6 +74,9 @@ export interface Refusal {
   reason: string;
   fix: string;
 }
+
+/** A repair with the choice for its steps, or with the reason why it must not run now. */
+export type ChosenRepair = NamedRepair & { choice?: Choice; refusal?: Refusal };
 
 /**
  * Who may connect to a port.
@@ -276,7 +279,9 @@ export interface Module {
     inventory: Inventory,
     reports: readonly HostReport[],
     wanted: NamedRepair | string,
-  ) => (NamedRepair & { refusal?: Refusal }) | undefined;
+  ) => ChosenRepair | undefined;
+  /** Makes the choice that a step names in its field `choice`. Returns a refusal if the reports allow no choice. */
+  choose?: (inventory: Inventory, reports: readonly HostReport[], name: string) => Choice | Refusal;
 }
 
 /** The verbs that work on a module. */

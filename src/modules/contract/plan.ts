@@ -11,6 +11,18 @@ export type Risk = z.infer<typeof Risk>;
 export const Inputs = z.record(z.string(), z.union([z.string(), z.array(z.string()).readonly()]));
 export type Inputs = z.infer<typeof Inputs>;
 
+/**
+ * What the worker has decided for a step after it has compared the hosts, such as which node is the primary. A script must name
+ * the choice in its changes, so that the approval covers it, and must check that the choice still holds before it acts.
+ */
+export const Choice = z.object({
+  /** The step's script gets these inputs, in addition to those of the plan. */
+  inputs: Inputs.optional(),
+  /** The step is only previewed on these hosts, so it needs `onlyChanged`. Defaults to all hosts of the step. */
+  hosts: z.array(z.string()).optional(),
+});
+export type Choice = z.infer<typeof Choice>;
+
 /** One host's share of a step. */
 export const HostWork = z.object({ host: z.string(), inputs: Inputs });
 export type HostWork = z.infer<typeof HostWork>;
@@ -88,8 +100,10 @@ export const ScriptStep = WorkBase.extend({
   getsApproved: z.boolean().optional(),
   /** Earlier steps find out what this step has to do. So the run is previewed again before it, and new changes need a new approval. */
   isPlannedAgain: z.boolean().optional(),
-  /** The step is only previewed if the worker chooses this repair. With `isOnTarget`, it is only previewed on the host that needs it. */
-  repair: z.object({ name: z.string(), isOnTarget: z.boolean() }).optional(),
+  /** The step is only previewed if the worker chooses this repair. The step then follows the repair's `Choice`. */
+  repair: z.object({ name: z.string() }).optional(),
+  /** The name of one of the module's `choices`. The worker makes this choice for each preview, and the step follows it. */
+  choice: z.string().optional(),
   /**
    * The ID of a step that takes a node out, and whose outage this step helps to measure. A measurement only runs if the preview
    * of that step reports the fact `leaves`. The run goes on if a measurement fails, because it must not hold up a repair.

@@ -13,6 +13,8 @@ export interface NodeLifeCycle<R extends string> {
   endpoints: (site: Site<R>) => string[];
   /** The host that sends them; default: the orchestrator. */
   probeHost?: (site: Site<R>) => Host;
+  /** The name of the module's choice of the node that a failover or drill takes out. Without it, the hosts report a rank. */
+  choice?: string;
   /** Longest acceptable time without an acknowledged write. More is a warning, more than 60 s a failure. */
   outageSeconds: { failover: number; drill: number };
   titles: { failover: string; drill: string; rejoin: string };
@@ -87,6 +89,7 @@ function failoverTasks<R extends string>(
       inputs,
       timeoutSeconds: timeoutSeconds.leave,
       onlyChanged: true,
+      ...(node.choice !== undefined && { choice: node.choice }),
     };
     const rejoin: ScriptTask = {
       id: 'recover',

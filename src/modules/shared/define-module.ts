@@ -1,8 +1,9 @@
+import { DefectError } from '../../core/errors.ts';
 import { select, type Host, type Inventory } from '../../inventory/index.ts';
 import { importsCredentials } from '../contract/adopted.ts';
 import type { HostReport } from '../contract/checks.ts';
-import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
-import { type Inputs, type Step, BOT_ITSELF } from '../contract/plan.ts';
+import type { Adoption, Module, Operation, Refusal, Restarted, Role } from '../contract/module.ts';
+import { type Choice, type Inputs, type Step, BOT_ITSELF } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
 import { assessClusterPorts, CLUSTER_PORTS, listClusterPortProbes } from './cluster-ports.ts';
 import { guardNodes } from './guards/index.ts';
@@ -27,7 +28,8 @@ type Derived =
   | 'leave'
   | 'rejoin'
   | 'catchUp'
-  | 'chooseRepair';
+  | 'chooseRepair'
+  | 'choose';
 type Defaulted = 'requires' | 'locks' | 'credentials' | 'guard';
 
 /** A module as its author writes it. Its functions get the hosts of its roles, and the platform. */
@@ -47,6 +49,8 @@ export interface Definition<R extends string, State>
   operations?: Readonly<Record<string, Tasks<R>>>;
   /** A module with repairs also gets the operation `repair`, whether it is deployed or adopted. */
   repairs?: readonly Repair<NoInfer<R>, NoInfer<State>>[];
+  /** The decisions that compare hosts, by name. A task names one in its field `choice`. */
+  choices?: Readonly<Record<string, (state: NoInfer<State>) => Choice | Refusal>>;
   /** A module with this field also gets the operations `adopt` and `adopt --undo`. */
   adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
   leave?: (site: Site<R>, restarted: Restarted) => Task[];
@@ -111,12 +115,34 @@ function withClusterPorts(module: Module): Module {
   };
 }
 
+/** Returns the choice with this name. Throws DefectError if a task names a choice that its module doesn't have. */
+function getChoice<Choose>(choices: Readonly<Record<string, Choose>>, name: string): Choose {
+  const choose = choices[name];
+  if (choose !== undefined) return choose;
+  throw new DefectError(`The module has no choice named ${name}.`, {
+    code: 'KEYBUZZ_STEP_UNKNOWN',
+    fix: 'Update all workers to the same version.',
+  });
+}
+
 /**
  * Builds a module from its definition. By default, a module requires no other module, has no credentials, and takes the
  * lock that has its name.
  */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
-  const { hosts, inputs, status, read, repairs = [], adoption, leave, rejoin, catchUp, ...data } = definition;
+  const {
+    hosts,
+    inputs,
+    status,
+    read,
+    repairs = [],
+    choices = {},
+    adoption,
+    leave,
+    rejoin,
+    catchUp,
+    ...data
+  } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;
   const checkedRoles = adoption?.isAnySize ? withAnySize(roles) : roles;
   const siteIn = (inventory: Inventory) => findSite(name, checkedRoles, inventory);
@@ -172,6 +198,7 @@ export function defineModule<State, R extends string = never>(definition: Defini
       const state = read(site, reports);
       return chooseRepair(repairs, { site, state, results: runChecks(state) }, wanted);
     },
+    choose: (inventory, reports, choice) => getChoice(choices, choice)(read(siteIn(inventory), reports)),
   };
   if (adoption === undefined) return withClusterPorts(module);
   const { repair, ...rest } = adoption;

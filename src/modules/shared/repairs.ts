@@ -1,7 +1,8 @@
 import { usageError } from '../../core/errors.ts';
 import type { Host } from '../../inventory/index.ts';
 import type { CheckResult, NamedRepair } from '../contract/checks.ts';
-import type { Refusal } from '../contract/module.ts';
+import type { ChosenRepair, Refusal } from '../contract/module.ts';
+import type { Choice } from '../contract/plan.ts';
 import { MissingFact } from './findings.ts';
 import type { Site } from './roles.ts';
 import { checksStep, type Task } from './steps.ts';
@@ -14,6 +15,11 @@ export interface Repair<R extends string, State> {
   /** Its safety rule: why it must not run now. Tested in every preview until its first change step is done. */
   refuse: (state: State, target: string) => Refusal | undefined;
   /**
+   * Chooses the hosts and inputs of the repair's steps. It is only called if `refuse` allows the repair, and the choice is final
+   * once the first change step is done. By default, a repair that takes a host only runs on that host.
+   */
+  choose?: (state: State, target: string) => Choice;
+  /**
    * A script only runs on the hosts for which it has shown a change in the plan. `hosts` are those that may be the target:
    * without a typed one all servers, of which the worker previews only the one that a check names.
    */
@@ -22,7 +28,7 @@ export interface Repair<R extends string, State> {
 
 const SETTLING_SECONDS = 60;
 
-type Rule<State> = Pick<Repair<never, State>, 'name' | 'takes' | 'refuse'>;
+type Rule<State> = Pick<Repair<never, State>, 'name' | 'takes' | 'refuse' | 'choose'>;
 
 const listServers = (site: object): readonly Host[] => (site as Partial<Site<'servers'>>).servers ?? [];
 
@@ -52,9 +58,9 @@ export function listRepairTasks<R extends string, State>(
     );
   }
   const hosts = listServers(site).filter(({ name }) => target === '' || name === target);
-  const tasks = fitting.flatMap(({ name, takes, tasks: list }) =>
+  const tasks = fitting.flatMap(({ name, tasks: list }) =>
     list(site, { hosts, slot: target }).map((task) =>
-      'kind' in task ? task : { ...task, onlyChanged: true, repair: { name, isOnTarget: takes === 'host' } },
+      'kind' in task ? task : { ...task, onlyChanged: true, repair: { name } },
     ),
   );
   return [
@@ -84,21 +90,32 @@ export function withSafeRepair<State>(repairs: readonly Rule<State>[], state: St
   return refusal === undefined ? result : { ...rest, fix: `${refusal.reason} ${refusal.fix}` };
 }
 
-/** See `Module.chooseRepair`. Of several that checks name, one that may run comes first. */
+function makeChoice<State>(repairs: readonly Rule<State>[], state: State, { name, target = '' }: NamedRepair): Choice {
+  const repair = repairs.find((one) => one.name === name);
+  return repair?.choose?.(state, target) ?? (repair?.takes === 'host' ? { hosts: [target] } : {});
+}
+
+/**
+ * See `Module.chooseRepair`. If several repairs fit, a repair that may run comes first. If none may run, the refusal is that of a
+ * repair that a check names.
+ */
 export function chooseRepair<State>(
   repairs: readonly Rule<State>[],
   { site, state, results }: { site: object; state: State; results: readonly CheckResult[] },
   wanted: NamedRepair | string,
-): (NamedRepair & { refusal?: Refusal }) | undefined {
+): ChosenRepair | undefined {
+  const offered = results.flatMap(({ repair }) => repair ?? []);
+
   function listCandidates(target: string): NamedRepair[] {
     const names = listFitting(repairs, site, target).map(({ name }) => name);
-    if (target !== '') return names.map((name) => ({ name, target }));
-    return results.flatMap(({ repair }) => repair ?? []).filter(({ name }) => names.includes(name));
+    const named = offered.filter(({ name }) => names.includes(name));
+    if (target === '') return named;
+    return [...named.map(({ name }) => name), ...names].map((name) => ({ name, target }));
   }
 
-  const tested = (typeof wanted === 'string' ? listCandidates(wanted) : [wanted]).map((repair) => {
+  const tested = (typeof wanted === 'string' ? listCandidates(wanted) : [wanted]).map((repair): ChosenRepair => {
     const refusal = findRefusal(repairs, state, repair);
-    return { ...repair, ...(refusal && { refusal }) };
+    return refusal === undefined ? { ...repair, choice: makeChoice(repairs, state, repair) } : { ...repair, refusal };
   });
   return tested.find(({ refusal }) => refusal === undefined) ?? tested[0];
 }

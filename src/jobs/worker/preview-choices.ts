@@ -1,0 +1,59 @@
+import { RefusedError } from '../../core/errors.ts';
+import type { Choices } from '../../modules/contract/facts.ts';
+import { BOT_ITSELF, moduleOfStep, type Choice, type ScriptStep, type Step } from '../../modules/contract/plan.ts';
+import type { Problem } from '../run/events.ts';
+import { toProblem } from '../run/preview.ts';
+import { runChecks } from '../steps/checks.ts';
+import { getModule, type ReadJob } from '../steps/worker-context.ts';
+import { isRedisFailure } from '../store/redis.ts';
+import { chooseRepair } from './preview-repair.ts';
+
+// The worker compares hosts and chooses. A script is told the choice, and only checks that the choice still holds.
+
+type Made = Pick<Choices, 'repair' | 'chosen'>;
+
+/** Collects the status of the step's module, and lets the module make its choice. Throws RefusedError if the module refuses. */
+async function choose({ context, state, installs, signal }: ReadJob, step: ScriptStep, name: string): Promise<Choice> {
+  const module = getModule(context, step.of ?? moduleOfStep(state.plan, step.id));
+  const fallback = installs.includes(module.name) ? 'generated' : undefined;
+  const { reports } = await runChecks(context, { module, fallback }, signal);
+  const choice = module.choose?.(context.inventory, reports, name) ?? {};
+  if ('reason' in choice) throw new RefusedError(choice.reason, { code: 'KEYBUZZ_NO_CHOICE', fix: choice.fix });
+  return choice;
+}
+
+async function chooseForSteps(job: ReadJob, steps: readonly Step[]): Promise<Made> {
+  const chosen = { ...job.state.preview?.chosen };
+  for (const step of steps) {
+    if (step.kind === 'script' && step.choice !== undefined) chosen[step.id] = await choose(job, step, step.choice);
+  }
+  return Object.keys(chosen).length === 0 ? {} : { chosen };
+}
+
+/** A plan has the steps of all repairs that may be needed. The steps of the repairs that are not chosen get no host. */
+async function chooseForRepair(job: ReadJob): Promise<Made> {
+  const { choice = {}, ...repair } = await chooseRepair(job);
+  const chosen: Record<string, Choice> = {};
+  for (const step of job.state.plan.steps) {
+    if (step.kind !== 'script' || step.repair === undefined) continue;
+    chosen[step.id] = step.repair.name === repair.name ? choice : { hosts: [] };
+  }
+  return { repair, chosen };
+}
+
+/**
+ * Makes the choices that these steps need before they can be previewed. If a choice is refused, the result has the refusal and
+ * the choices of the previous preview. Throws when the worker must stop, or when our own Redis doesn't answer.
+ */
+export async function makeChoices(job: ReadJob, steps: readonly Step[]): Promise<Made & { refusals: Problem[] }> {
+  const { plan, preview } = job.state;
+  try {
+    const made = await (plan.repairTarget === undefined ? chooseForSteps(job, steps) : chooseForRepair(job));
+    return { ...made, refusals: [] };
+  } catch (error) {
+    job.signal.throwIfAborted();
+    if (isRedisFailure(error)) throw error;
+    const { repair, chosen } = preview ?? {};
+    return { ...(repair && { repair }), ...(chosen && { chosen }), refusals: [toProblem('', BOT_ITSELF, error)] };
+  }
+}
