@@ -1,10 +1,16 @@
 """What lib.sh is to shell: the script's secrets, and its output for the worker."""
 
+import os
 import sys
 import time
 
 # Those of SECRET_NAMES, by name; an optional one may be empty. Names of users and databases are no secrets.
 SECRETS: dict[str, str] = {}
+
+
+def applying():
+    """True if the script makes its changes, and false if it only prints them for a plan."""
+    return os.environ.get("KEYBUZZ_MODE") == "apply"
 
 
 def protocol_line(*words):
@@ -49,6 +55,16 @@ def one_word(value):
 def uptime():
     """Seconds since boot, as in /proc/uptime. Setting the clock doesn't affect it."""
     return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+def wait_for(find, seconds, interval=0.2):
+    """Polls `find`, and returns its first true result. Returns None if there is none within that many seconds."""
+    deadline = uptime() + seconds
+    while not (result := find()):
+        if uptime() >= deadline:
+            return None
+        time.sleep(interval)
+    return result
 
 
 def call_within(seconds, function, *arguments):

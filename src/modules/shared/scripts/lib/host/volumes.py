@@ -1,0 +1,143 @@
+"""Finds the volumes that hold a service's data, and reports whether they are mounted and take writes."""
+
+import os
+import re
+
+from script import fact, refuse
+from system import read_text, run
+
+FSTAB = "/etc/fstab"
+MOUNT_UNITS = "/etc/systemd/system"
+REMOTE_TYPES = re.compile(r"nfs.*|cifs|smb.*|ceph|.*glusterfs|fuse\..*")
+# A file system may refuse writes while it still reports a few free blocks.
+UNUSABLE_BYTES = 256 * 1024
+MIB = 1024 * 1024
+
+
+def unescape(text):
+    r"""Decodes the escapes of fstab and of unit names, such as \040 and \x2d."""
+    decode = lambda match: bytes([int(match[1], 8) if match[1] else int(match[2], 16)])  # noqa: E731
+    return os.fsdecode(re.sub(rb"\\([0-3][0-7]{2})|\\x([0-9a-f]{2})", decode, os.fsencode(text)))
+
+
+def contains(directory, path):
+    return f"{path}/".startswith(f"{directory.rstrip('/')}/")
+
+
+def overlap(one, other):
+    return contains(one, other) or contains(other, one)
+
+
+def read_fstab():
+    """Yields the source, mount point, options and whether the file system is remote, for each entry that has a path."""
+    for line in read_text(FSTAB).splitlines():
+        source, point, kind, options = [*line.split(), "", "", "", ""][:4]
+        if not source.startswith("#") and point.startswith("/") and point != "/" and kind != "swap":
+            yield unescape(source), unescape(point), options.split(","), bool(REMOTE_TYPES.fullmatch(kind))
+
+
+def list_volumes(path):
+    """Yields the mount points above and below a path without links, from fstab and from mount units.
+
+    The volume that a bind mount comes from is included. `noauto` and `nofail` make no difference, because the volume
+    would hide the data when it is mounted later.
+    """
+    for source, named, options, is_remote in read_fstab():
+        # Looking at a share would hang while its server is down.
+        point = os.path.normpath(named) if is_remote else os.path.realpath(named)
+        if overlap(point, path):
+            if {"bind", "rbind"} & set(options) and not overlap(os.path.realpath(source), path):
+                yield from list_volumes(os.path.realpath(source))
+            yield point
+    for name in os.listdir(MOUNT_UNITS):
+        point = unescape("/" + name.removesuffix(".mount").replace("-", "/"))
+        if name.endswith(".mount") and point != "//" and overlap(point, path):
+            yield point
+
+
+def list_service_volumes(service, directory):
+    """Returns the mount points that a service needs. `directory` is its data directory on the host.
+
+    If `directory` is None, the data could be anywhere. Then every local volume that is mounted at boot counts.
+    """
+    anywhere = [point for _, point, options, is_remote in read_fstab() if not is_remote and "noauto" not in options]
+    paths = [*([directory] if directory else anywhere), *service.mounted_paths]
+    return list(dict.fromkeys(point for path in paths for point in list_volumes(os.path.realpath(path))))
+
+
+def read_mounts():
+    """Returns the options of each mount point. Of several mounts on one directory, the last is in effect."""
+    rows = map(str.split, read_text("/proc/self/mounts").splitlines())
+    return {unescape(row[1]): row[3].split(",") for row in rows}
+
+
+def find_unmounted(points):
+    # Looking into a directory starts an automount, and fails if the automount fails.
+    is_there = lambda point: os.path.isdir(f"{point}/.") or os.path.isfile(point)  # noqa: E731
+    return next((point for point in points if not is_there(point) or point not in read_mounts()), None)
+
+
+def is_optional(point, unit):
+    """True if the host would boot and start the unit without this volume."""
+    name = (run("systemd-escape", "--path", "--", point) or "").strip()
+    required = run("systemctl", "show", "--property=Requires,BindsTo", "--value", "--", unit, "local-fs.target") or ""
+    if f"{name}.mount" in required.replace('"', "").replace("\\\\", "\\").split():
+        return False
+    # An automount makes whoever uses the directory wait for the volume.
+    return run("systemctl", "is-active", "--", f"{name}.automount") is None
+
+
+def report_volumes(service, points):
+    """Reports the first of the mount points that is missing, and the first that the service would start without."""
+    if point := find_unmounted(points):
+        fact("disk.unmounted", point)
+    if point := next((point for point in points if is_optional(point, service.boot_unit)), None):
+        fact("disk.optional", f"{service.boot_unit} {point}")
+
+
+def require_volumes(points):
+    if point := find_unmounted(points):
+        refuse(
+            f"{point} is not mounted on {os.uname().nodename.partition('.')[0]}: data would go to the wrong disk.",
+            "Stop whatever writes there, mount it, then try again. If it is no longer used, remove it from /etc/fstab.",
+        )
+
+
+def find_existing(path):
+    """Returns the path, or its nearest ancestor that exists."""
+    return path if os.path.exists(path) else find_existing(os.path.dirname(path))
+
+
+def percent_used(used, available):
+    """Rounds up, as `df` does."""
+    return -(-100 * used // (used + available)) if used + available else 0
+
+
+def report_disk(directory):
+    """Reports how full the file system of a directory is, and whether it is read-only or has nothing left."""
+    path = os.path.realpath(find_existing(directory))
+    try:
+        disk = os.statvfs(path)
+    except OSError:
+        return
+    fact("disk.used", percent_used(disk.f_blocks - disk.f_bfree, disk.f_bavail))
+    fact("disk.inodes-used", percent_used(disk.f_files - disk.f_ffree, disk.f_favail))
+    # Btrfs reports no inodes at all.
+    if disk.f_bavail * disk.f_frsize < UNUSABLE_BYTES or (disk.f_files and not disk.f_favail):
+        fact("disk.exhausted", "yes")
+    mounts = read_mounts()
+    # ext4 shows emergency_ro when it has stopped writing after an error.
+    if {"ro", "emergency_ro"} & set(mounts[max((point for point in mounts if contains(point, path)), key=len)]):
+        fact("disk.read-only", path)
+
+
+def require_space(directory, needed_bytes):
+    """Refuses unless that many bytes, and at least 5%, are free on the file system of the directory."""
+    disk = os.statvfs(existing := find_existing(directory))
+    free, percent = disk.f_bavail * disk.f_frsize, 100 * disk.f_bavail // max(disk.f_blocks, 1)
+    if free < needed_bytes or percent < 5:
+        refuse(
+            f"Not enough disk space for {directory}: {free // MIB} MiB ({percent}%) free, "
+            f"{needed_bytes // MIB + 1} MiB and 5% needed.",
+            f"Free some space on the file system of {existing} or enlarge it, then try again.",
+        )
