@@ -4,12 +4,15 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { CheckResult, type HostReport } from '../../src/modules/contract/checks.ts';
+import { HETZNER } from '../../src/modules/contract/cloud.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import type { ScriptStep, Step } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule, MODULES } from '../../src/modules/index.ts';
+import { redis } from '../../src/modules/redis/index.ts';
 import { STEP_KINDS } from '../../src/modules/step-kinds.ts';
 import { keepOwnResults } from './answers.ts';
+import { healthy } from './redis/cluster.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const inventory = loadInventory(join(ROOT, 'inventory/servers.tsv'));
@@ -42,6 +45,13 @@ describe('the registry', () => {
   it('finds a module by its name, and none by another', () => {
     for (const module of MODULES) expect(findModule(module.name)).toBe(module);
     expect(findModule('constructor')).toBeUndefined();
+  });
+});
+
+describe('the property test of the checks', () => {
+  it('generates every fact of a healthy Redis', () => {
+    const reported = healthy().flatMap(({ facts }) => Object.keys(facts));
+    expect(listFactKeys(redis)).toEqual(expect.arrayContaining(reported));
   });
 });
 
@@ -99,9 +109,26 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
 
   it('returns one result per check, in order, whatever the hosts answer', () => {
     const names = module.hosts(inventory).map((host) => host.name);
-    const words = ['master', 'slave', 'answers', 'stopped', 'silent', '0', '1', '2', 'ok', '10.0.0.123', 'up', ''];
+    const words = [
+      'master',
+      'slave',
+      'answers',
+      'stopped',
+      'silent',
+      '0',
+      '1',
+      '2',
+      'ok',
+      '10.0.0.123',
+      'up',
+      'yes',
+      'no',
+    ];
+    const value = fc.oneof({ arbitrary: fc.constantFrom(...words), weight: 4 }, fc.string());
     const keys = listFactKeys(module);
-    const facts = fc.dictionary(fc.constantFrom(...keys), fc.oneof(fc.constantFrom(...words), fc.string()));
+    const facts = fc.record(Object.fromEntries(keys.map((key) => [key, value])), { requiredKeys: [] }) as fc.Arbitrary<
+      HostReport['facts']
+    >;
     const answer = fc.record({
       host: fc.constantFrom(...names, 'a-stranger'),
       outcome: fc.constantFrom('ok' as const, 'failed' as const, 'unknown' as const),
@@ -128,11 +155,14 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
   });
 });
 
-/** Keys of the facts that the module's status scripts print, as far as their text has them literally. */
+/** Returns the keys of all facts that the module looks up in a report. Those are all keys of its zod schemas. */
 function listFactKeys(module: Module): string[] {
-  const texts = module.probes(inventory).map((probe) => assembleScript(probe.script).text);
-  const found = texts.flatMap((text) =>
-    [...text.matchAll(/fact(?:_of)? ([a-z.]+[a-z])/g)].map((match) => match[1] ?? ''),
+  const keys = new Set<string>();
+  const facts = new Proxy({}, { get: (_, key) => void keys.add(String(key)) });
+  const hosts = [...module.hosts(inventory).map(({ name }) => name), HETZNER];
+  module.assess(
+    inventory,
+    hosts.map((host) => ({ host, outcome: 'ok', facts, checks: [], reason: '' })),
   );
-  return [...new Set(['redis.role', 'sentinel.ip', 'proxy.run_id', 'redis.run_id', ...found])];
+  return [...keys];
 }
