@@ -108,6 +108,8 @@ function statusServer(call: Call): ScriptResult {
     return facts([
       ['redis', 'stopped'],
       ['sentinel', 'stopped'],
+      ['redis.installed', host.deployed.has(SERVER) ? 'yes' : 'no'],
+      ...(host.deployed.has(SERVER) ? [] : [['redis.written', 0] as [string, number]]),
     ]);
   }
   const peers = [
@@ -138,6 +140,8 @@ function statusServer(call: Call): ScriptResult {
     ['sentinel', 'answers'],
     ['sentinel.password', 'yes'],
     ['sentinel.saved', 'yes'],
+    ['sentinel.saved-primary', members[0]?.address ?? ''],
+    ['sentinel.saved-epoch', 0],
     ['sentinel.ip', members[0]?.address ?? ''],
     ['sentinel.flags', 'master'],
     ['sentinel.peers', peers.join(' ')],

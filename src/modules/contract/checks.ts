@@ -85,8 +85,6 @@ export const StoppedService = z.object({
   hasLeft: z.literal(true).optional(),
   /** Why the service must not be started in its current state, as a sentence without a full stop. */
   danger: z.string().optional(),
-  /** Set if `danger` doesn't apply when the cluster's node on the same host starts too, as it does in a reboot. */
-  isSafeWithNode: z.literal(true).optional(),
 });
 export type StoppedService = z.infer<typeof StoppedService>;
 

@@ -5,10 +5,14 @@ import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../sh
 import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster, seedFirst } from './cluster.ts';
+import { chooseForDeploy, chooseForFailover } from './primary.ts';
 import { REBUILD } from './rebuild.ts';
 import { START_ALL } from './start.ts';
 
 const DATA = '/opt/keybuzz/redis/data';
+
+/** The files that the start guard and the timer redis-update-master import. scripts/lib/program.sh installs them. */
+const PYTHON_LIBRARIES = ['resp.py', 'script.py', 'sentinels.py'].map((file) => `/usr/local/lib/keybuzz/${file}`);
 
 const REDIS: Installation = {
   program: 'Redis',
@@ -19,7 +23,14 @@ const REDIS: Installation = {
   port: 6379,
   units: ['redis-sentinel.service', 'redis-server.service'],
   data: [DATA],
-  files: ['/etc/redis/keybuzz.conf', '/etc/redis/sentinel.conf', '/var/lib/keybuzz/redis.*'],
+  files: [
+    '/etc/redis/keybuzz.conf',
+    '/etc/redis/sentinel.conf',
+    '/var/lib/keybuzz/redis.*',
+    '/etc/keybuzz/redis-start-guard.conf',
+    '/usr/local/lib/keybuzz/redis-start-guard',
+    ...PYTHON_LIBRARIES,
+  ],
 };
 
 /** The timer on each proxy that keeps HAProxy's backend up to date. */
@@ -32,9 +43,7 @@ const UPDATER: Installation = {
     '/etc/systemd/system/keybuzz-redis-update-master.service',
     '/etc/keybuzz/redis-update-master.conf',
     '/run/keybuzz-redis-update-master/result',
-    '/usr/local/lib/keybuzz/resp.py',
-    '/usr/local/lib/keybuzz/script.py',
-    '/usr/local/lib/keybuzz/sentinels.py',
+    ...PYTHON_LIBRARIES,
   ],
 };
 
@@ -67,6 +76,7 @@ export const redis = defineCluster({
         '/etc/redis/sentinel.conf',
         '/etc/haproxy/conf.d/40-redis.cfg',
         '/etc/keybuzz/redis-update-master.conf',
+        '/etc/keybuzz/redis-start-guard.conf',
         '/etc/keybuzz-backup/redis.password',
       ],
     },
@@ -74,7 +84,11 @@ export const redis = defineCluster({
       name: 'SENTINEL_PASSWORD',
       bytes: 32,
       service: { title: 'Sentinel', fact: 'sentinel' },
-      files: ['/etc/redis/sentinel.conf', '/etc/keybuzz/redis-update-master.conf'],
+      files: [
+        '/etc/redis/sentinel.conf',
+        '/etc/keybuzz/redis-update-master.conf',
+        '/etc/keybuzz/redis-start-guard.conf',
+      ],
     },
   ],
   // Only for deploy: other verbs get the "master name" from Sentinel, as an adopted cluster has its own.
@@ -87,6 +101,7 @@ export const redis = defineCluster({
   checks: CHECKS,
   read: readCluster,
   repairs: [REBUILD, START_ALL],
+  choices: { deploy: chooseForDeploy, failover: chooseForFailover },
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },
@@ -138,6 +153,7 @@ export const redis = defineCluster({
       id: 'servers',
       title: 'Install Redis and Sentinel',
       script: 'deploy-server.sh',
+      choice: 'deploy',
       on: servers,
       ...ROLLING,
       timeoutSeconds: 900,
@@ -166,6 +182,9 @@ export const redis = defineCluster({
 
   node: {
     endpoints: ({ proxies }) => withAddresses(proxies),
+    choice: 'failover',
+    // A node with much data takes minutes to load it. The test writes end after 900 s.
+    timeoutSeconds: { leave: 120, rejoin: 900 },
     outageSeconds: { failover: 2, drill: 10 },
     titles: {
       failover: 'Promote a replica',

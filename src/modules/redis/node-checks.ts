@@ -2,8 +2,10 @@ import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable, testMounted } from '../shared/disk.ts';
 import { attempt, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
-import { testWrites, type Cluster, type Sentinel, type Server } from './cluster.ts';
+import { testWrites, type Cluster } from './cluster.ts';
 import { cannotSave } from './errors.ts';
+import type { Sentinel, Server } from './nodes.ts';
+import { hasSaved } from './primary.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -172,7 +174,8 @@ export const NODE_CHECKS: Check<Cluster>[] = [
             testSavedRole(server, cluster),
           ];
         },
-        sentinel: ({ label, facts }) => !facts.saved && fail(`${label} could not save its state`),
+        sentinel: (sentinel) =>
+          !(sentinel.facts.saved && hasSaved(sentinel)) && fail(`${sentinel.label} could not save its state`),
       });
       return { ...tested, passText: 'Every Redis and Sentinel saves its state' };
     },

@@ -1,6 +1,7 @@
 import type { Refusal } from '../contract/module.ts';
 import type { Repair } from '../shared/repairs.ts';
-import type { Cluster, Server } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
+import type { Server } from './nodes.ts';
 
 const FIX_FIRST = 'Fix that first, then try again.';
 
@@ -9,7 +10,7 @@ function refuseSource({ primary, sentinels }: Cluster, { host }: Server): Refusa
   if (primary === undefined) {
     return {
       reason: `Redis has no single primary to copy from, and ${host.name} may have the newest data.`,
-      fix: 'Wait for the failover. If no node can start, see "A damaged file" in the README of redis.',
+      fix: 'Wait for the failover. If no node can start, see "A damaged file" in docs/incidents/redis.md.',
     };
   }
   const { label, facts } = primary;
@@ -51,6 +52,7 @@ export const REBUILD: Repair<'servers', Cluster> = {
     }
     return refuseSource(cluster, node) ?? refuseOthers(cluster);
   },
+  choose: ({ primary }, target) => ({ hosts: [target], inputs: { PRIMARY: primary?.host.privateIp ?? '' } }),
   tasks: (_, { hosts }) => [
     {
       id: 'set-aside',
@@ -67,7 +69,7 @@ export const REBUILD: Repair<'servers', Cluster> = {
       script: 'rebuild-server.sh',
       on: hosts,
       inputs: { ACTION: 'copy' },
-      timeoutSeconds: 900,
+      timeoutSeconds: 3600,
     },
   ],
 };

@@ -2,7 +2,9 @@ import { testEach, type Check } from '../shared/checks.ts';
 import { attempt, fail, unknown, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { formatPeer, LINK_IDLE_SECONDS_MAX, matchPeers, testWrites, type Cluster, type Server } from './cluster.ts';
+import { formatPeer, matchPeers, testWrites, type Cluster } from './cluster.ts';
+import type { Server } from './nodes.ts';
+import { LINK_IDLE_SECONDS_MAX } from './primary.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
 const MIB = 1024 ** 2;
@@ -47,7 +49,7 @@ function testGoodReplicas({ host, facts }: Server, ours: number): Findings {
     return ours === 0 && fail(`Only replicas outside the cluster keep up with ${host.name}`);
   return {
     ...fail(`${host.name} rejects all writes, because no replica keeps up`),
-    fix: 'Bring a replica back, or see "Only one node is left" in the README of redis.',
+    fix: 'Bring a replica back, or see "Only one node is left" in docs/incidents/redis.md.',
   };
 }
 

@@ -5,7 +5,8 @@ import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/fi
 import { testNetwork } from '../shared/network.ts';
 import { nameAt, tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { formatPeer, matchPeers, type Cluster, type Sentinel } from './cluster.ts';
+import { formatPeer, matchPeers, type Cluster } from './cluster.ts';
+import type { Sentinel } from './nodes.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 

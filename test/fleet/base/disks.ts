@@ -64,8 +64,7 @@ export function describeDisks(
       const entry = '/srv/volume /opt/keybuzz/ none bind';
       await ask(HOST, `mkdir -p /srv/volume /opt/keybuzz && echo '${entry}' >>/etc/fstab && mount /opt/keybuzz`);
       const planned = plannedScript('redis/deploy-server.sh');
-      // As the only node: the script refuses while others don't respond.
-      const inputs = { ...planned.inputs, SERVER_ADDRESSES: [ADDRESS] };
+      const inputs = { ...planned.inputs, PRIMARY: ADDRESS };
       const { exitCode, facts } = await runScript(open().fleet, { ...planned, inputs }, 'check');
       await ask(HOST, 'umount /opt/keybuzz');
       expect([exitCode, facts.reason]).toEqual([0, undefined]);

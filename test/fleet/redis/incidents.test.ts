@@ -6,7 +6,7 @@ import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { command } from '../operator.ts';
 import { reinstall } from '../power.ts';
-import { expectRoomRequired, on, readRefusal } from '../volumes/volume.ts';
+import { on, readRefusal } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { DATA, expectRebuilt, tearFile } from './damage.ts';
@@ -14,6 +14,9 @@ import { findRedisPrimary, PROXIES, SERVERS, CANARIES } from './moves.ts';
 import { untilVerdict } from './verdict.ts';
 
 const servers = Object.keys(SERVERS);
+
+/** With this file, a person overrules the start guard once. */
+const PERMIT = '/run/keybuzz-redis-may-start-empty';
 
 describe('incidents of Redis', () => {
   let real: LiveDeployment;
@@ -144,87 +147,35 @@ describe('incidents of Redis', () => {
       last = await findRedisPrimary(real);
     });
 
-    it('keeps the first stopped while the next is unreachable', async () => {
+    it('starts nothing while the next is unreachable', async () => {
       await real.fleet.linkDown(last);
-      await verdict('down: .* has no primary.*');
-      for (const text of [`restart ${primary} redis-server`, `reboot ${primary}`]) {
-        expect(await outcome(text)).toMatch(new RegExp(`^refused: .*could overwrite.* on ${last}, the last primary`));
+      await verdict('down: Redis has no confirmed primary.*');
+      for (const text of [
+        `restart ${primary} redis-server`,
+        `restart ${primary} redis-sentinel`,
+        `reboot ${primary}`,
+      ]) {
+        expect(await outcome(text)).toMatch(/^refused: .*no confirmed primary.*`repair redis <host>`/);
       }
-      expect(await outcome(`restart ${primary} redis-sentinel`)).toMatch(/^ok/);
       await real.fleet.linkUp(last);
       await verdict(String.raw`degraded: .* \[deploy redis\]`);
       expect(await outcome('deploy redis')).toMatch(/^ok/);
     });
 
-    it('leads to the last primary if that is stopped too', async () => {
-      await stop(last);
-      await verdict(String.raw`down: .* has no primary \[services ${last}\]`);
-      for (const unit of ['redis-server', 'redis-sentinel']) {
-        expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^ok/);
-      }
-      expect(await outcome('deploy redis')).toMatch(/^ok/);
-    });
-
-    it('starts no Sentinel that would promote a replica with old data', async () => {
-      const behind = replicas.find((host) => host !== last) ?? '';
-      await ask(last, 'set order old');
-      await stop(behind, 'redis-server');
-      await on(real.fleet, primary, 'systemctl start redis-server redis-sentinel');
-      await untilWritten();
-      await Promise.all([primary, last].map((host) => stop(host)));
-      await on(real.fleet, behind, 'systemctl start redis-server');
-      for (const host of [primary, last]) {
-        expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(/^refused: .*may have older data/);
-      }
-      for (const unit of ['redis-server', 'redis-sentinel']) {
-        expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^ok/);
-      }
-      expect(await outcome('deploy redis')).toMatch(/^ok/);
-    });
-
-    it('points no node at the first if that comes back alone', async () => {
+    it('starts the next first, although the first primary runs and has the newest files', async () => {
       await Promise.all(replicas.map((host) => stop(host)));
-      await on(real.fleet, primary, 'systemctl start redis-server redis-sentinel');
-      expect(await readRefusal(real, 'deploy redis')).toContain('Too few Sentinels confirm the primary');
-      for (const unit of ['redis-server', 'redis-sentinel']) {
-        expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^refused: .*Only one node is left/);
+      await on(real.fleet, primary, `touch ${PERMIT}; systemctl start redis-server redis-sentinel`);
+      await verdict(String.raw`down: Redis has no confirmed primary \[repair redis\]`);
+      for (const text of ['deploy redis', `restart ${last} redis-server`, `restart ${last} redis-sentinel`]) {
+        expect(await outcome(text)).toMatch(/^refused: .*repair redis/);
       }
-      await on(real.fleet, primary, 'systemctl kill -s STOP redis-server');
-      expect(await outcome(`restart ${primary} redis-server`)).toMatch(/^refused: .*could overwrite/);
-      await on(real.fleet, primary, 'systemctl kill -s CONT redis-server');
-      await stop(primary, 'redis-server');
-      // As if it had run alone for ten minutes.
-      await on(real.fleet, primary, `touch -d '10 minutes' ${DATA}/dump.rdb ${DATA}/appendonlydir/*.manifest`);
-      for (const host of replicas) expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(/^ok/);
-      await verdict(String.raw`down: Redis is stopped on all nodes \[repair redis\]`);
+      expect(await outcome(`repair redis ${primary}`)).toMatch(new RegExp(`^refused: ${last} was the primary last`));
       expect(await outcome('repair redis')).toMatch(/^ok/);
-    });
-
-    it('leaves the start to a person if the first has the newest files', async () => {
-      await Promise.all(replicas.map((host) => stop(host, 'redis-server')));
-      // As if it had run alone for ten minutes, while keys expired.
-      await on(real.fleet, primary, `touch -d '10 minutes' ${DATA}/appendonlydir/*; systemctl start redis-sentinel`);
-      await verdict('down: Redis is stopped on all nodes');
-      for (const text of [`restart ${primary} redis-server`, 'repair redis']) {
-        expect(await outcome(text)).toMatch(/^refused: .*There is no primary/);
-      }
-
-      await on(real.fleet, last, 'systemctl start redis-server');
-      await verdict('down: .*');
-      expect(await outcome('deploy redis')).toMatch(/^ok/);
-    });
-
-    it('starts no node in a deploy once all are stopped', async () => {
-      await Promise.all(replicas.map((host) => stop(host, 'redis-server')));
-      expect(await readRefusal(real, 'deploy redis')).toContain('could overwrite newer data');
-      // A Sentinel that had not finished the failover keeps naming the first primary, so a majority needs the third.
-      expect(await outcome(`restart ${primary} redis-sentinel`)).toMatch(/^ok/);
-      await verdict(String.raw`down: Redis is stopped on all nodes \[repair redis\]`);
-      expect(await outcome('repair redis')).toMatch(/^ok/);
+      expect(await findRedisPrimary(real)).toBe(last);
     });
   });
 
-  it("leaves the choice to a person if all are stopped and the last primary's data is lost", async () => {
+  it("lets the operator choose if the last primary's data is lost, and keeps the files of the other replica", async () => {
     const [older = '', newer = ''] = replicas;
     await ask(primary, 'set order old');
     await on(real.fleet, older, 'systemctl stop redis-server');
@@ -236,23 +187,29 @@ describe('incidents of Redis', () => {
     );
     await on(real.fleet, newer, 'systemctl stop redis-server');
     await on(real.fleet, primary, `systemctl stop redis-server; find ${DATA} -mindepth 1 -delete`);
+    await on(real.fleet, older, `rm -rf ${DATA}/before-repair-*`);
     await verdict('down: .*');
     for (const text of [`restart ${older} redis-server`, `reboot ${older}`, 'repair redis']) {
-      expect(await outcome(text)).toMatch(/^refused: .*There is no primary/);
+      expect(await outcome(text)).toMatch(new RegExp(`^refused: .*${newer} last wrote.*\`repair redis <host>\``));
     }
 
-    await on(real.fleet, newer, 'systemctl start redis-server');
-    const isPromoted = async () => (await ask(newer, 'role')).startsWith('master') || undefined;
-    await until('the Sentinels try again', 300_000, isPromoted, 1000);
-    await verdict('down: .*');
+    expect(await outcome(`repair redis ${newer}`)).toMatch(/^ok/);
     expect(await outcome('deploy redis')).toMatch(/^ok/);
+    await on(real.fleet, older, `grep -qrx 'old.' ${DATA}/before-repair-*/appendonlydir`);
   });
 
   it('rebuilds two torn replicas, one after the other', async () => {
     for (const host of replicas) await tearFile(real, host);
     await verdict(String.raw`down: .* is damaged \[repair redis ${replicas[0]}\]`);
     expect(await outcome(`repair redis ${primary}`)).toMatch(/^refused/);
-    await expectRoomRequired(real, 'redis', replicas[0] ?? '');
+    // The repair keeps the damaged files, so it needs room for a second copy.
+    const [first = ''] = replicas;
+    const smallDisk = `mount -t tmpfs -o size=1m tmpfs /mnt; cp -a ${DATA}/appendonlydir /mnt; mount --bind /mnt ${DATA}`;
+    await on(real.fleet, first, smallDisk);
+    const refusal = await readRefusal(real, `repair redis ${first}`).finally(() =>
+      on(real.fleet, first, `umount --lazy ${DATA} /mnt`),
+    );
+    expect(refusal).toContain('Not enough disk space');
     await command(real, 'repair redis');
     await verdict(String.raw`degraded: .* is damaged \[repair redis ${replicas[1]}\]`);
     expect(await outcome('repair redis')).toMatch(/^ok/);

@@ -210,6 +210,15 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     await expectRebuilt(real, replica, 'repair redis');
   });
 
+  it('starts the last primary first after everything was stopped', async () => {
+    const last = await findRedisPrimary(real);
+    for (const unit of ['redis-sentinel', 'redis-server']) {
+      await Promise.all(servers.map((host) => real.fleet.exec(host, `systemctl stop ${unit}`)));
+    }
+    expect(describeOutcome(await command(real, 'repair redis'))).toBe(HEALTHY);
+    expect(await findRedisPrimary(real)).toBe(last);
+  });
+
   it('survives a killed primary, which systemd does not restart meanwhile', async () => {
     const before = await findRedisPrimary(real);
     const restarts = async () =>

@@ -29,8 +29,11 @@ describe('the scripts of redis on real hosts', () => {
     await fleet.close();
   });
 
+  /** The primary that the worker would choose. */
+  let primary = SERVERS['redis-01'];
+
   const deploy = (host: Server, mode: 'check' | 'apply' = 'apply', limitSeconds?: number): Promise<Ran> => {
-    const inputs = { ...INPUTS, ADDRESS: SERVERS[host] };
+    const inputs = { ...INPUTS, ADDRESS: SERVERS[host], PRIMARY: primary };
     const at = { address: SERVERS[host], script: 'redis/deploy-server.sh', inputs, secrets: PASSWORDS };
     return runScript(fleet, at, mode, limitSeconds);
   };
@@ -138,27 +141,16 @@ describe('the scripts of redis on real hosts', () => {
     });
   });
 
-  it('never starts an empty node as primary: it waits until another is chosen, and joins that one', async () => {
-    const master = await named('redis-02', Object.values(SERVERS));
-    expect(master).toBe(SERVERS['redis-01']);
-    const chooseAfter = (milliseconds: number) =>
-      Promise.all(
-        ['redis-02', 'redis-03'].map((host) =>
-          fleet.exec(
-            host,
-            `REDISCLI_AUTH=${PASSWORDS.SENTINEL_PASSWORD} redis-cli -p 26379 sentinel set kb-redis-master down-after-milliseconds ${milliseconds}`,
-          ),
-        ),
-      );
-    // However long the new disk's boot takes, the Sentinels still name this host when it is deployed.
-    await chooseAfter(600_000);
+  it('starts no node if the primary has changed since the plan, and joins the new primary after a new plan', async () => {
+    expect(await named('redis-02', Object.values(SERVERS))).toBe(primary);
     await fleet.reset('redis-01');
-    const early = await deploy('redis-01');
-    expect(early.exitCode).toBe(69);
-    expect(early.facts.reason).toContain('wipe its replicas');
-    await chooseAfter(2_000);
     const next = await named('redis-02', [SERVERS['redis-02'], SERVERS['redis-03']]);
-    expect(await deploy('redis-01')).toMatchObject({ exitCode: 0, facts: { primary: next } });
+    expect(await named('redis-03', [next])).toBe(next);
+    const outdated = await deploy('redis-01');
+    expect(outdated).toMatchObject({ exitCode: 69, changes: [] });
+    expect(outdated.facts.reason).toContain('no longer the primary');
+    primary = next;
+    expect((await deploy('redis-01')).exitCode).toBe(0);
     const role = await fleet.exec('redis-01', `REDISCLI_AUTH=${PASSWORDS.REDIS_PASSWORD} redis-cli role`);
     expect(role.stdout).toMatch(new RegExp(`^slave\\n${next}\\n`));
   });

@@ -202,64 +202,45 @@ describe('Redis in containers, as the running fleet has it', () => {
   });
 
   itLong(
-    'starts from its newest data after all nodes were stopped, although redis-01 starts as a primary',
+    'starts from the node that the operator names after all were stopped, although redis-01 starts as a primary',
     async () => {
       const ask = (address: string, text: string) => real.sh('redis-01', redisCli(address, text));
       await real.sh('redis-01', 'docker stop redis');
       expect(await ask(PROXIES['haproxy-01'], 'set theirs newest')).toBe('OK');
       await onEach(['redis-02', 'redis-03'], 'docker stop redis');
       for (const text of ['restart redis-01 redis', 'reboot redis-01']) {
-        expect(await outcome(text)).toMatch(/^refused: .*stopped on all nodes.*`repair redis`/);
+        expect(await outcome(text)).toMatch(/^refused: .*no confirmed primary.*`repair redis <host>`/);
       }
-      expect(await outcome('repair redis')).toMatch(/^ok: \d+ pass, \d+ warn$/);
+      expect(await outcome('repair redis redis-02')).toMatch(/^ok: \d+ pass, \d+ warn$/);
       for (const address of Object.values(SERVERS)) expect(await ask(address, 'get theirs')).toBe('newest');
     },
   );
 
-  itLong('leaves the start to a person once the Sentinels have forgotten a failover', async () => {
-    const ask = (address: string, text: string) => real.sh('redis-01', redisCli(address, text)).catch(String);
-    const newest = SERVERS['redis-02'];
-    await real.sh('redis-01', 'docker stop redis');
-    expect(await ask(newest, 'set theirs remembered')).toBe('OK');
-    await onEach(Object.keys(SERVERS), 'docker stop redis-sentinel');
-    await onEach(Object.keys(SERVERS), 'docker stop redis');
-    await real.sh('redis-01', 'docker start redis redis-sentinel');
-    const isPrimary = async (address: string) => (await ask(address, 'role')).startsWith('master') || undefined;
-    await until('redis-01 is a primary', 30_000, () => isPrimary(SERVERS['redis-01']));
-    expect(await outcome('restart redis-02 redis-sentinel')).toMatch(/^refused: .*Only one node is left/);
-    await real.sh('redis-01', 'docker stop redis');
-    for (const host of ['redis-02', 'redis-03']) expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(/^ok/);
-    expect(await outcome('repair redis')).toMatch(/^refused: .*forgotten a failover.*There is no primary/);
-    expect(await outcome('restart redis-01 redis')).toMatch(/^refused: .*could overwrite.*There is no primary/);
-
-    // The steps of the README.
-    const follow = (address: string, primary: string) =>
-      until(
-        `${address} takes its role`,
-        30_000,
-        async () => (await ask(address, `replicaof ${primary}`)).startsWith('OK') || undefined,
+  itLong(
+    'asks the operator once the Sentinels have forgotten a failover, and the first primary runs alone',
+    async () => {
+      const ask = (address: string, text: string) => real.sh('redis-01', redisCli(address, text)).catch(String);
+      const newest = SERVERS['redis-02'];
+      await real.sh('redis-01', 'docker stop redis');
+      expect(await ask(newest, 'set theirs remembered')).toBe('OK');
+      await onEach(Object.keys(SERVERS), 'docker stop redis-sentinel');
+      await onEach(Object.keys(SERVERS), 'docker stop redis');
+      await real.sh('redis-01', 'docker start redis redis-sentinel');
+      const isPrimary = async (address: string) => (await ask(address, 'role')).startsWith('master') || undefined;
+      await until('redis-01 is a primary', 30_000, () => isPrimary(SERVERS['redis-01']));
+      for (const text of ['restart redis-02 redis-sentinel', 'restart redis-02 redis', 'repair redis']) {
+        expect(await outcome(text)).toMatch(/^refused: .*can't tell which node.*`repair redis <host>`/);
+      }
+      expect(await outcome('repair redis redis-02')).toMatch(/^ok/);
+      await until(
+        'only the settings fail',
+        120_000,
+        async () => String(await findings()) === String([...SETTINGS, OPEN_PORTS]) || undefined,
+        2000,
       );
-    await real.sh('redis-02', 'docker start redis');
-    expect(await outcome('reboot redis-01')).toMatch(/^refused: .*could overwrite newer data on redis-02/);
-    await follow(newest, 'no one');
-    for (const address of Object.values(SERVERS)) {
-      const settings = `auth-pass '${PASSWORD}' down-after-milliseconds 5000 failover-timeout 60000`;
-      await ask(address, '-p 26379 sentinel remove kb-redis-master');
-      await ask(address, `-p 26379 sentinel monitor kb-redis-master ${newest} 6379 2`);
-      await ask(address, `-p 26379 sentinel set kb-redis-master ${settings}`);
-    }
-    for (const host of ['redis-01', 'redis-03'] as const) {
-      await real.sh(host, 'docker start redis');
-      await follow(SERVERS[host], `${newest} 6379`);
-    }
-    await until(
-      'only the settings fail',
-      120_000,
-      async () => String(await findings()) === String([...SETTINGS, OPEN_PORTS]) || undefined,
-      2000,
-    );
-    for (const address of Object.values(SERVERS)) expect(await ask(address, 'get theirs')).toBe('remembered');
-  });
+      for (const address of Object.values(SERVERS)) expect(await ask(address, 'get theirs')).toBe('remembered');
+    },
+  );
 
   itLong('notices a file that HAProxy has not loaded, whether replaced or edited', async () => {
     await real.sh('haproxy-01', `sed -i s/30s/40s/ ${ENTRY_FILE}`);

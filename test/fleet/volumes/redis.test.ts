@@ -61,10 +61,12 @@ describe('a Redis node without its data', () => {
     expect(await on(real.fleet, first, 'systemctl show -p RequiresMountsFor redis-server')).toContain(DATA);
   });
 
-  it('stays down when all hosts boot and the volume of the primary is missing, and a replica takes over', async () => {
+  it('stays down when all hosts boot and the volume of the primary is missing, and the operator lets a replica take over', async () => {
     await on(real.fleet, first, detach(DATA, '/dev/disk/by-id/scsi-0HC_Volume_1'));
     await Promise.all(servers.map((host) => real.fleet.kill(host)));
     await Promise.all(servers.map((host) => real.fleet.boot(host)));
+    const next = servers.find((host) => host !== first);
+    expect(describeOutcome(await command(real, `repair redis ${next}`))).toMatch(/^ok/);
     await expectAllKeys(first);
     expect(await isRunning(first)).toBe(false);
   });
@@ -113,13 +115,12 @@ describe('a Redis node without its data', () => {
   itLong('is not promoted as an empty replica, nor deployed, while the nodes with data are down', async () => {
     const primary = await findRedisPrimary(real);
     const empty = servers.find((host) => host !== primary) ?? '';
-    const others = servers.filter((host) => host !== empty);
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-server')));
     await on(real.fleet, empty, `find ${DATA} -mindepth 1 -delete`);
     await real.fleet.reboot(empty);
     expect(await isRunning(empty)).toBe(false);
-    expect(await readRefusal(real, 'deploy redis')).toContain('there is no primary to copy it from');
-    await Promise.all(others.map((host) => on(real.fleet, host, 'systemctl start redis-server')));
+    expect(await readRefusal(real, 'deploy redis')).toContain('no confirmed primary');
+    expect(describeOutcome(await command(real, 'repair redis'))).toMatch(/^ok/);
     await expectAllKeys(empty);
     expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await expectAllKeys();
@@ -129,19 +130,19 @@ describe('a Redis node without its data', () => {
     for (const unit of ['redis-sentinel', 'redis-server']) {
       await Promise.all(servers.map((host) => on(real.fleet, host, `systemctl stop ${unit}`)));
     }
-    expect(await readRefusal(real, 'repair redis')).toContain('Start the Sentinels');
-    for (const host of servers) await restartService(real, host, 'redis-sentinel');
     expect(describeOutcome(await command(real, 'repair redis'))).toMatch(/^ok: \d+ pass/);
     await expectAllKeys();
   });
 
   it('does not start a new cluster as a reinstalled first node while the others are stopped', async () => {
     const [seed = '', ...others] = servers;
+    const primary = await findRedisPrimary(real);
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-sentinel')));
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-server')));
     await on(real.fleet, seed, `find ${DATA} -mindepth 1 -delete; rm /etc/redis/*.conf`);
-    expect(await readRefusal(real, 'deploy redis')).toContain('stopped on every node, and this one has data');
-    await Promise.all(others.map((host) => on(real.fleet, host, 'systemctl start redis-server redis-sentinel')));
+    expect(await readRefusal(real, 'deploy redis')).toContain('no confirmed primary');
+    const typed = primary === seed ? others[0] : '';
+    expect(describeOutcome(await command(real, `repair redis ${typed}`))).toMatch(/^ok/);
     await expectAllKeys(seed);
     expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await expectAllKeys();

@@ -24,10 +24,10 @@ describeWithPython()('a hostile reply', () => {
   });
 
   it("can't make a Sentinel's primary an option of a program", async () => {
-    const body = `PYTHON_FILES[resp.py]+='def ask_sentinel(*words): return ["-Mevil", "6379"]'
-      find_primary 10.0.0.1 name 10.0.0.1`;
-    const { facts } = await runShell(body, { needs: ['lib.sh', 'redis.sh'], module: 'redis' });
-    expect(facts.reason).toBe('Sentinel at 10.0.0.1 reports a primary that is not an address.');
+    const body = `PYTHON_FILES[resp.py]+='def ask_sentinel(*words, seconds=0): return ["-Mevil", "6379"]'
+      run_python round_trip.test host 10.0.0.11 10.0.0.1`;
+    const { facts } = await runShell(body, { needs: ['lib.sh', 'python.sh', 'round_trip.py'], module: 'redis' });
+    expect(facts.reason).toBe('Too few Sentinels agree on the primary of Redis.');
   });
 
   it.each(['-Hevil.service', '*.service'])("can't make a unit of the control group %s", async (name) => {

@@ -76,9 +76,9 @@ describe('the checks of redis', () => {
     expect(values['haproxy-points-to-primary']).toBe('2/2');
   });
 
-  it('refers to the README when the last replica is gone and every write is refused', () => {
+  it('refers to the guide when the last replica is gone and every write is refused', () => {
     const results = assessAnswers(withFaults(['redis-01', { 'redis.min_slaves_good_slaves': '0' }]));
-    expect(results.find((result) => result.check === 'min-replicas')?.fix).toContain('README');
+    expect(results.find((result) => result.check === 'min-replicas')?.fix).toContain('docs/incidents/redis.md');
   });
 
   it.each(['redis-01', 'redis-02', 'redis-03'])('passes no check that depends on %s when it is unreachable', (host) => {
@@ -150,7 +150,11 @@ describe('the checks of redis', () => {
       ['redis-03', { 'redis.master_host': '10.0.0.124', 'redis.saved-primary': '10.0.0.124' }],
       ...['redis-01', 'redis-02', 'redis-03'].map((host): Fault => [
         host,
-        { 'sentinel.ip': '10.0.0.124', 'sentinel.peers': peersSeenBy(host, 'redis-02') },
+        {
+          'sentinel.ip': '10.0.0.124',
+          'sentinel.saved-primary': '10.0.0.124',
+          'sentinel.peers': peersSeenBy(host, 'redis-02'),
+        },
       ]),
       ...['haproxy-01', 'haproxy-02'].map((host): Fault => [
         host,

@@ -14,8 +14,9 @@ const choose = (answers: HostReport[], target = '') => redis.chooseRepair?.(buil
 
 describe('the safety rule for rebuilding a Redis node', () => {
   it('allows the damaged node, also when the other replica is damaged too', () => {
-    expect(choose(withTornReplica())).toEqual({ name: 'rebuild', target: 'redis-02' });
-    expect(choose(withTornReplica(['redis-03', TORN]), 'redis-03')).toEqual({ name: 'rebuild', target: 'redis-03' });
+    const choice = { hosts: ['redis-02'], inputs: { PRIMARY: '10.0.0.123' } };
+    expect(choose(withTornReplica())).toEqual({ name: 'rebuild', target: 'redis-02', choice });
+    expect(choose(withTornReplica(['redis-03', TORN]), 'redis-03')?.choice?.hosts).toEqual(['redis-03']);
   });
 
   it.each(['redis-01', 'redis-02', 'redis-03'])('refuses %s, which runs or is only stopped', (host) => {
@@ -23,7 +24,7 @@ describe('the safety rule for rebuilding a Redis node', () => {
   });
 
   it.each<[string, Fault]>([
-    ['may have the newest data', ['redis-01', STOPPED]],
+    ['redis-01 was the primary last', ['redis-01', STOPPED]],
     ['no single primary', ['redis-03', { 'redis.role': 'master' }]],
     ['does not confirm redis-01', ['redis-03', { 'sentinel.ip': '10.0.0.124' }]],
     ['not saving its data', ['redis-01', { 'redis.rdb_last_bgsave_status': 'err' }]],

@@ -8,7 +8,7 @@ import { Redis } from 'ioredis';
 import { findRedisServer, freePort } from '../../../sandbox/redis.ts';
 import { until } from '../../fleet/host/process.ts';
 import { describeWithPython } from '../../helpers/tools.ts';
-import { loadFunctions, runShell, type Ran } from '../shell.ts';
+import { runShell, type Ran } from '../shell.ts';
 import { untilListening, usePorts } from './ports.ts';
 
 /** Three members on loopback addresses, so that they can share ports like real ones. */
@@ -16,7 +16,7 @@ const MEMBERS = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
 const [FIRST, SECOND, THIRD] = MEMBERS as [string, string, string];
 const secrets = { REDIS_PASSWORD: 'redis-password-of-the-test', SENTINEL_PASSWORD: 'sentinel-password-of-the-test' };
 
-describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
+describeWithPython()("a node's scripts, with real Redis and Sentinel", () => {
   let directory: string;
   let ports: { redis: number; sentinel: number };
   let running: ChildProcess[] = [];
@@ -60,49 +60,40 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
       `sentinel monitor the-master ${master} ${ports.redis} 2`,
     ]);
 
-  /** Runs find_primary like a deploy, with the first member as the seed. */
-  async function findMaster(given = secrets): Promise<Ran> {
-    return runShell(
-      `${usePorts(ports)}
-       find_primary ${FIRST} the-master ${MEMBERS.join(' ')}
-       fact master "$PRIMARY"; fact from "$PRIMARY_FROM"`,
-      { needs: ['lib.sh', 'redis.sh'], module: 'redis', mode: 'check', secrets: given },
-    );
-  }
+  /** Runs shell that may call the Python functions of a node. */
+  const shell = (body: string): Promise<Ran> =>
+    runShell(`${usePorts(ports)}\n${body}`, { needs: ['lib.sh', 'node.sh'], module: 'redis', secrets });
 
-  it('picks the seed only when nobody in the cluster knows a primary', async () => {
-    expect((await findMaster()).facts).toEqual({ master: FIRST, from: 'nobody' });
-  });
+  const requirePrimary = (primary: string) => shell(`run_python roles.require_primary ${primary} ${MEMBERS.join(' ')}`);
 
-  it('follows the majority of the Sentinels, whatever the inventory says', async () => {
-    await startRedis(SECOND);
-    await startSentinel(FIRST, SECOND);
+  it("accepts the worker's primary only while it has that role, and most Sentinels name no other node", async () => {
+    await Promise.all([startRedis(FIRST), startRedis(SECOND), startRedis(THIRD, SECOND), startSentinel(FIRST, SECOND)]);
+    const exitCodes = async () =>
+      (await Promise.all(MEMBERS.map((one) => requirePrimary(one)))).map(({ exitCode }) => exitCode);
+    expect(await exitCodes()).toEqual([0, 0, 69]);
     await startSentinel(SECOND, SECOND);
-    expect((await findMaster()).facts).toEqual({ master: SECOND, from: 'sentinels' });
+    expect(await exitCodes()).toEqual([69, 0, 69]);
   });
 
-  it('believes a single Sentinel when no node contradicts it, as during a first deploy', async () => {
-    await startRedis(FIRST);
-    await startSentinel(FIRST, FIRST);
-    expect((await findMaster()).facts).toEqual({ master: FIRST, from: 'sentinels' });
-  });
-
-  it('refuses a single Sentinel that a node contradicts', async () => {
-    await startRedis(THIRD);
-    await startSentinel(FIRST, FIRST);
-    const ran = await findMaster();
-    expect(ran.exitCode).toBe(69);
-    expect(ran.facts.reason).toContain(THIRD);
+  it('lets a node start by itself only if most Sentinels name it, or name a primary that runs', async () => {
+    const script = `import start_guard
+def show(*members):
+    print(*(start_guard.may_start(own, "the-master", members) for own in members))`;
+    const decide = async () =>
+      (await shell(`PYTHON_FILES[guard.py]='${script}'; run_python guard.show ${MEMBERS.join(' ')}`)).output.trim();
+    await Promise.all([startSentinel(FIRST, FIRST), startSentinel(SECOND, SECOND)]);
+    expect(await decide()).toBe('False False False');
+    await startSentinel(THIRD, SECOND);
+    expect(await decide()).toBe('False True False');
+    await startRedis(SECOND);
+    expect(await decide()).toBe('True True True');
   });
 
   it("finds our nodes' master name among several, in a Sentinel without a password", async () => {
     const monitor = (name: string, address: string) => `sentinel monitor ${name} ${address} ${ports.redis} 2`;
     await start(SECOND, 'sentinel', [monitor('one', FIRST), monitor('other', THIRD)]);
-    const ran = await runShell(
-      `${usePorts(ports)}
-       for member in ${FIRST} ${THIRD}; do find_master_name "$member" ${SECOND}; echo "$MASTER_NAME"; done`,
-      { needs: ['lib.sh', 'redis.sh'], module: 'redis', secrets },
-    );
+    const ran = await shell(`PYTHON_FILES[sentinels.py]+='def show(*members): print(find_master_name(members))'
+      for member in ${FIRST} ${THIRD}; do run_python sentinels.show "$member" ${SECOND}; done`);
     expect(ran.output).toBe('one\nother\n');
   });
 
@@ -117,53 +108,31 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
       startSentinel(FIRST, primary),
       startSentinel(THIRD, primary),
     ]);
-    const ran = await runShell(
-      `${loadFunctions('redis/lib/node.sh')}
-       ${usePorts(ports)} ADDRESS=${SECOND} SERVER_ADDRESSES=(${MEMBERS.join(' ')})
-       follow_primary; ask_redis "$ADDRESS" ROLE`,
-      { needs: ['lib.sh', 'redis.sh'], module: 'redis', secrets },
-    );
+    const ran = await shell(`run_python life_cycle.rejoin ${SECOND} ${MEMBERS.join(' ')}; ask_redis ${SECOND} ROLE`);
     expect(ran.output).toMatch(new RegExp(`^${role}\n`));
   });
 
-  it('refuses Sentinels that disagree', async () => {
-    await startSentinel(FIRST, FIRST);
-    await startSentinel(SECOND, SECOND);
-    expect((await findMaster()).exitCode).toBe(69);
-  });
-
-  it('picks the only primary when there is no Sentinel', async () => {
-    await startRedis(SECOND);
-    await startRedis(THIRD, SECOND);
-    expect((await findMaster()).facts).toEqual({ master: SECOND, from: 'nodes' });
-  });
-
-  it('refuses two primaries, and replicas without a primary', async () => {
-    const second = await startRedis(SECOND);
-    await startRedis(THIRD);
-    expect((await findMaster()).facts.reason).toMatch(/Several nodes/);
-    second.kill('SIGKILL');
-    await once(second, 'exit');
-    running.pop()?.kill('SIGKILL');
-    await startRedis(FIRST, SECOND);
-    expect((await findMaster()).exitCode).toBe(69);
-  });
-
-  it('refuses when a member does not answer', async () => {
-    const hung = await startRedis(SECOND);
-    hung.kill('SIGSTOP');
-    const ran = await findMaster();
-    expect(ran.exitCode).toBe(69);
-    expect(ran.facts.reason).toContain(`${SECOND}:${ports.redis}`);
+  it('waits for an old primary for as long as it reports that it is loading its data', async () => {
+    const settings = [`requirepass ${secrets.REDIS_PASSWORD}`, 'dbfilename slow.rdb'];
+    const first = await start(SECOND, 'redis', [...settings, 'rdbcompression no']);
+    await shell(
+      `ask_redis ${SECOND} EVAL "for i = 1, 60 do redis.call('set', i, string.rep('x', 2000)) end" 0 ';' SAVE`,
+    );
+    first.kill('SIGKILL');
+    await Promise.all([
+      once(first, 'exit'),
+      startRedis(THIRD),
+      startSentinel(FIRST, THIRD),
+      startSentinel(THIRD, THIRD),
+    ]);
+    // Loading takes 6 s, and the script's patience is cut to 1 s, plus the 3 s of its last try.
+    await start(SECOND, 'redis', [...settings, 'key-load-delay 100000', 'loading-process-events-interval-bytes 1024']);
+    const ran = await shell(`PYTHON_FILES[roles.py]=\${PYTHON_FILES[roles.py]/ROLE_SECONDS = 30/ROLE_SECONDS = 1}
+      run_python life_cycle.rejoin ${SECOND} ${MEMBERS.join(' ')}; ask_redis ${SECOND} ROLE`);
+    expect(ran.output).toMatch(new RegExp(`^slave\n${THIRD}\n`));
   });
 
   it('refuses a failover only if Sentinel may promote a replica outside the cluster', async () => {
-    const shell = (body: string) =>
-      runShell(`${usePorts(ports)}\n${body}`, {
-        needs: ['lib.sh', 'node.sh'],
-        module: 'redis',
-        secrets,
-      });
     await startRedis(FIRST);
     await startRedis(SECOND, FIRST);
     await startRedis(THIRD, FIRST);
@@ -177,7 +146,8 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
     const failOver = (member: string) =>
       shell(`has_priority() { [[ $(ask_sentinel ${FIRST} SENTINEL REPLICAS the-master) == *slave-priority?0* ]]; }
         wait_for 30 has_priority
-        refuse_outside_candidates ${FIRST} the-master ${FIRST} ${member}`);
+        PYTHON_FILES[life_cycle.py]+='def require_majority(members): return members[0]'
+        run_python life_cycle.require_successor ${FIRST} ${FIRST} ${member}`);
     expect(await failOver(SECOND)).toMatchObject({ exitCode: 0, output: '' });
     const reason = `Sentinel may promote ${SECOND}:${ports.redis}, which HAProxy does not route to.`;
     expect(await failOver(THIRD)).toMatchObject({ exitCode: 69, facts: { reason } });
@@ -231,16 +201,6 @@ def show(primary, *members):
       { needs: ['lib.sh', 'redis.sh', 'updater.py'], module: 'redis', secrets, args: [script] },
     );
     expect(facts).toEqual({ 'by-old': '[]', 'by-new': `[${FIRST}]` });
-  });
-
-  it('reports wrong credentials without showing a password', async () => {
-    await startRedis(SECOND);
-    const wrong = { ...secrets, REDIS_PASSWORD: 'some-other-password' };
-    const ran = await findMaster(wrong);
-    expect(ran.exitCode).toBe(69);
-    expect(ran.facts.reason).toContain('Wrong password for Redis');
-    expect(ran.facts.fix).toContain('redis.env');
-    for (const secret of [...Object.values(secrets), wrong.REDIS_PASSWORD]) expect(ran.output).not.toContain(secret);
   });
 
   it("keeps passwords and commands out of the client's arguments and environment", async () => {

@@ -54,12 +54,6 @@ describe('the verdict and its button', () => {
     ['redis', 'stopped nodes', { redis: REDIS_STOPPED }, /^down: Redis is stopped on all nodes \[repair redis]$/],
     [
       'redis',
-      'a last primary with older files',
-      { redis: REDIS_STOPPED, 'redis-03': { 'redis.written': '2000' } },
-      /^down: Redis is stopped on all nodes$/,
-    ],
-    [
-      'redis',
       'an empty last primary',
       { redis: REDIS_STOPPED, 'redis-01': { 'redis.written': '0' } },
       /^down: Redis is stopped on all nodes$/,
@@ -68,7 +62,7 @@ describe('the verdict and its button', () => {
       'redis',
       'stopped Sentinels too',
       { redis: { ...REDIS_STOPPED, sentinel: 'stopped', 'sentinel.ip': '' } },
-      /\[services redis-01]$/,
+      /\[repair redis]$/,
     ],
     ['postgresql', 'a primary with little space', { master: FULL }, /^degraded: .* 100% full$/],
     ['postgresql', 'a primary without space', { master: EXHAUSTED }, /^down: .* 100% full$/],

@@ -32,7 +32,7 @@ main() {
     fail "HAProxy has not finished its health checks 20 s after its reload ($BACKEND)." \
       "See journalctl -u haproxy on the host."
   fi
-  ensure_updater "$CLUSTER" "$BACKEND" "${SERVERS[@]}"
+  ensure_updater "$BACKEND"
   if applying && ! wait_for 10 has_result; then
     fail "$UPDATER has no result after 10 s." "See journalctl -u $UPDATER on the host."
   fi

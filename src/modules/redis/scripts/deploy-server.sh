@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh survey.py data.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh survey.py roles.py program.sh start_guard.py
 #
-# Purpose: make this host a node of the Redis cluster, with one Redis and one Sentinel. The first of SERVERS
-#          becomes the primary when no node of the cluster knows one.
+# Purpose: make this host a node of the Redis cluster, with one Redis and one Sentinel.
+# Inputs: PRIMARY (the address of the primary that the worker has chosen, or empty if no node may start).
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
 
@@ -54,11 +54,17 @@ sentinel_seed() {
   done < <(sentinel_settings)
 }
 
-# survey_node: fills STATE with what Redis and Sentinel on this host say.
+declare -A STATE=()
+
+# survey_node: fills STATE with what Redis and Sentinel on this host report.
 survey_node() {
+  local text name value
   local -a settings
   mapfile -t settings < <(redis_settings && sentinel_settings)
-  survey for_deploy "$CLUSTER" "${settings[@]%% *}"
+  text=$(run_python survey.for_deploy "$CLUSTER" "$REDIS_SEEDED" "${settings[@]%% *}") ||
+    fail "Could not ask Redis and Sentinel on this host." "See the log for the cause."
+  STATE=()
+  while IFS=' ' read -r name value; do STATE[$name]=$value; done <<<"$text"
   CHANGES_AT_SURVEY=$CHANGES
 }
 
@@ -126,58 +132,26 @@ preflight_sentinel() {
   fi
 }
 
-starts_empty() { [[ $REDIS_RUNNING == no ]] && ! has_data; }
-
-# A node that starts empty as primary wipes its replicas, so it only does that in a new cluster.
-preflight_empty() {
-  if ! starts_empty; then return 0; fi
-  # Sentinel is set up after Redis has run.
-  if [[ $PRIMARY_FROM == nobody && $SENTINEL_STATE != ours ]]; then
-    if [[ $PRIMARY == "$ADDRESS" ]] || ! applying; then return 0; fi
-    refuse "Redis has no primary yet, and the first one must be $PRIMARY." "Deploy $PRIMARY first."
+# preflight_start: to set up or start Redis or Sentinel, the worker must have chosen a primary, and that choice must still hold.
+preflight_start() {
+  if [[ $REDIS_RUNNING == yes && $REDIS_STATE == ours && $SENTINEL_RUNNING == yes && $SENTINEL_STATE == ours ]]; then return 0; fi
+  if [[ -z $PRIMARY ]]; then
+    refuse_run "Redis has no confirmed primary, so a node with old data could overwrite newer data." \
+      "Type repair redis. If no node has any data, restore a backup, or remove redis and deploy it again."
   fi
-  if [[ $PRIMARY_FROM == sentinels && $PRIMARY == "$ADDRESS" ]]; then
-    refuse "The Sentinels consider this host the primary, but it has no data. Starting it would wipe its replicas." \
-      "Wait a few seconds until they have promoted a replica, then try again. If no node has data, remove redis first."
-  fi
-  if [[ $(ask_redis "$PRIMARY" ROLE) != master* ]]; then
-    refuse "Redis on this host has no data, and there is no primary to copy it from." \
-      "Start Redis and Sentinel on the other nodes, then try again. If no node has data, remove redis first."
-  fi
-}
-
-must_follow() { [[ $REDIS_RUNNING == no && $REDIS_STATE == ours && $PRIMARY != "$ADDRESS" ]]; }
-
-is_elected() {
-  local address reply votes=0
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    reply=$(ask_sentinel "$address" SENTINEL GET-MASTER-ADDR-BY-NAME "$CLUSTER") || continue
-    if [[ $reply == "$PRIMARY"[[:space:]]* ]]; then votes=$((votes + 1)); fi
-  done
-  ((votes >= QUORUM))
-}
-
-preflight_stopped() {
-  if [[ $REDIS_RUNNING == yes ]] || ! has_data; then return 0; fi
-  # The seed can't see the data of stopped nodes. If it was reinstalled, it would start a new cluster and wipe them.
-  if [[ $PRIMARY_FROM == nobody ]]; then
-    refuse "Redis and Sentinel are stopped on every node, and this one has data." \
-      "Start the Sentinels, then run repair redis."
-  fi
-  # The Sentinels would promote it, however old its data is.
-  if [[ $PRIMARY != "$ADDRESS" && $(ask_redis "$PRIMARY" ROLE) != master* ]]; then
-    refuse "Redis has no primary, and this node could overwrite newer data." "See status redis."
-  fi
-  # An old primary that has booted alone still has its role, and its own Sentinel's vote.
-  if must_follow && [[ $(saved_primary "$REDIS_SEEDED") != "$PRIMARY" ]] && ! is_elected; then
-    refuse "Too few Sentinels confirm the primary, and this node may have newer data." \
-      "Stop Redis on $PRIMARY, start all Sentinels, then see status redis."
+  # During the preview of a new cluster, the primary doesn't run yet.
+  if ! applying; then return 0; fi
+  # The first node of a new cluster is the only primary that may be stopped. Its Sentinel is set up after Redis has started.
+  if [[ $PRIMARY == "$ADDRESS" && $REDIS_RUNNING == no && $SENTINEL_STATE != ours ]]; then
+    run_python roles.require_new_cluster "${SERVER_ADDRESSES[@]}"
+  else
+    run_python roles.require_primary "$PRIMARY" "${SERVER_ADDRESSES[@]}"
   fi
 }
 
 preflight() {
   require_host "$ADDRESS"
-  if is_restoring; then refuse "A restore is unfinished on $HOST." "See status redis."; fi
+  if [[ -e $HOLD_FILE.sentinel ]]; then refuse "A restore is unfinished on $HOST." "See status redis."; fi
   require_plain REDIS_PASSWORD SENTINEL_PASSWORD
   require_unit "$REDIS_UNIT"
   require_unit "$SENTINEL_UNIT"
@@ -188,11 +162,7 @@ preflight() {
   survey_node
   preflight_redis
   preflight_sentinel
-  find_primary "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"
-  preflight_empty
-  preflight_stopped
-  fact primary "$PRIMARY"
-  fact primary-known-from "$PRIMARY_FROM"
+  preflight_start
 }
 
 # ensure_settings <program> <function that prints the wanted ones> <command word>...
@@ -216,7 +186,7 @@ ensure_redis_settings() {
 
 # A role that was changed by hand is only in memory.
 ensure_saved_role() {
-  if [[ $(saved_primary "$REDIS_SEEDED") == "${STATE['redis.master_host']:-none}" ]]; then return 0; fi
+  if [[ ${STATE['redis.saved-primary']:-} == "${STATE['redis.primary']:-}" ]]; then return 0; fi
   change setting redis:replicaof "the current role, saved for the next start"
   if applying; then ask_redis 127.0.0.1 CONFIG REWRITE >/dev/null; fi
 }
@@ -229,16 +199,16 @@ replica_in_sync() {
   if [[ $expected == "$ADDRESS" ]]; then
     [[ ${STATE['redis.role']:-} == master ]]
   else
-    [[ -n $expected && ${STATE['redis.master_link_status']:-} == up && ${STATE['redis.master_host']:-} == "$expected" ]]
+    [[ -n $expected && ${STATE['redis.master_link_status']:-} == up && ${STATE['redis.primary']:-} == "$expected" ]]
   fi
 }
 
 # follow_from_start: the file of a stopped node has its old role. It is not shown as a diff: Redis keeps a hash of its
 # password there.
 follow_from_start() {
-  if [[ $(saved_primary "$REDIS_SEEDED") == "$PRIMARY" ]]; then return 0; fi
+  if [[ ${STATE['redis.saved-primary']:-} == "$PRIMARY" ]]; then return 0; fi
   change setting redis:replicaof "$PRIMARY $REDIS_PORT, to copy its data"
-  if applying; then start_as_replica "$PRIMARY"; fi
+  if applying; then run_python settings.save_role "$REDIS_SEEDED" "$ADDRESS" "$PRIMARY"; fi
 }
 
 deploy_redis() {
@@ -247,8 +217,10 @@ deploy_redis() {
   ensure_sysctl redis vm.overcommit_memory=1
   ensure_package redis-server "$REDIS_UNIT"
   ensure_dir "$DATA" 0750 redis:redis
-  # The unit's ProtectSystem=strict would otherwise keep Redis from writing there.
-  ensure_drop_in "$REDIS_UNIT" "ReadWritePaths=$DATA" "$(data_condition)"
+  ensure_program redis-start-guard start_guard.py "address $ADDRESS"
+  # The unit's ProtectSystem=strict would keep Redis from writing to its data directory. The `+` runs the guard as root.
+  # systemd's default timeout of 90 s would kill a Redis that is still loading its data.
+  ensure_drop_in "$REDIS_UNIT" "ReadWritePaths=$DATA" "ExecCondition=+$(program_command redis-start-guard)" TimeoutStartSec=infinity
   ensure_mount_dependency "$REDIS_UNIT" "$DATA"
   ensure_file "$REDIS_OWN" 0640 redis:redis redis_own
   case $REDIS_STATE in
@@ -256,8 +228,8 @@ deploy_redis() {
     foreign) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_with_include ;;
     *) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_seed ;;
   esac
-  if must_follow; then follow_from_start; fi
-  if starts_empty && applying; then allow_empty_start; fi
+  if [[ $REDIS_RUNNING == no && $REDIS_STATE == ours && $PRIMARY != "$ADDRESS" ]]; then follow_from_start; fi
+  if [[ $REDIS_RUNNING == no ]] && applying; then permit_start; fi
   ensure_service "$REDIS_UNIT"
   if applying && ! wait_until 60 redis_answers; then
     fail "Redis is not responding 60 s after its start." "See journalctl -u $REDIS_UNIT on the host."
@@ -274,8 +246,6 @@ deploy_sentinel() {
   if [[ $SENTINEL_STATE == ours ]]; then
     ensure_mode "$SENTINEL_SEEDED" 0640 redis:redis
   else
-    # Redis runs here by now, so there may be a primary where there was none before.
-    if applying; then find_primary "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"; fi
     ensure_file "$SENTINEL_SEEDED" 0640 redis:redis sentinel_seed
   fi
   ensure_service "$SENTINEL_UNIT"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh source.sh
+# needs: lib.sh source.sh settings.py
 #
 # Purpose: stop this host's Sentinel and Redis, put the fetched data in place, and make SEED their primary.
 # Secrets: REDIS_PASSWORD
@@ -22,32 +22,6 @@ require_password() {
   if [[ $status == 5 || -z $REDIS_PASSWORD ]]; then
     refuse "Wrong password for Redis on $HOST." "Correct REDIS_PASSWORD in redis.env on the worker's machine, then try again."
   fi
-}
-
-# edit_config <program and its arguments, which reads the old text>: whoever owns its directory could plant a link there.
-edit_config() {
-  scratch_directory
-  dd if="$CONFIG" iflag=nofollow status=none | "$@" >"$SCRATCH_DIRECTORY/config"
-  install -T -m "$(stat -c %a -- "$CONFIG")" -o "$(stat -c %u -- "$CONFIG")" -g "$(stat -c %g -- "$CONFIG")" \
-    "$SCRATCH_DIRECTORY/config" "$CONFIG.new"
-  sync -- "$CONFIG.new"
-  mv -T -- "$CONFIG.new" "$CONFIG"
-  sync -- "${CONFIG%/*}"
-}
-
-# Sentinel finds the replicas again by itself.
-point_sentinel() {
-  # shellcheck disable=SC2016 # for awk
-  edit_config awk -v name="$(find_monitored)" -v primary="${SERVER_ADDRESSES[0]}" '
-    $3 == name && $2 == "monitor" { $4 = primary }
-    $3 != name || $2 !~ /^known-(replica|slave)$/'
-}
-
-# The last such line counts.
-point_redis() {
-  local primary="${SERVER_ADDRESSES[0]} $REDIS_PORT"
-  if [[ $HOST == "$SEED" ]]; then primary='no one'; fi
-  if [[ -n $CONFIG ]]; then edit_config awk -v primary="$primary" '{ print } END { print "replicaof", primary }'; fi
 }
 
 # move_files <from> <to>
@@ -93,10 +67,10 @@ main() {
   change directory "$DIRECTORY" "its files are kept in before-restore-<date> there"
   if ! applying; then return 0; fi
   hold_service redis
-  point_redis
+  if [[ -n $CONFIG ]]; then run_python settings.save_role "$CONFIG" "$ADDRESS" "${SERVER_ADDRESSES[0]}"; fi
   swap_data
   recall_layout sentinel
-  point_sentinel
+  run_python settings.save_primary "$CONFIG" "${SERVER_ADDRESSES[0]}" "${SERVER_ADDRESSES[@]}"
 }
 
 main "$@" </dev/null

@@ -34,7 +34,6 @@ report_starting_node() {
     return 0
   elif [[ $SERVICE == redis-sentinel.service || $(adopted_service 26379) == "$RUNTIME $SERVICE" ]]; then
     port=26379
-    fact program Sentinel
   else
     return 0
   fi

@@ -9,9 +9,9 @@ import { guardHandover, guardStop } from './stop.ts';
  */
 export async function guardNodes(module: Module, preview: ScriptPreview, inspector: Inspector): Promise<void> {
   const { host } = preview;
-  const { interrupts, starts, program, 'out-of-service': isOutOfService } = PreviewFacts.parse(preview.facts);
+  const { interrupts, starts, 'out-of-service': isOutOfService } = PreviewFacts.parse(preview.facts);
   if (isOutOfService && preview.module === module.name) await guardDeploy(module, inspector);
-  if (starts !== undefined) await guardStart(module, { host, ports: starts, program }, inspector);
+  if (starts !== undefined) await guardStart(module, { host, ports: starts }, inspector);
   if (interrupts !== undefined && preview.isReboot) await guardReboot(module, host, inspector);
   if (interrupts !== undefined) await guardStop(module, { host, ports: interrupts }, inspector);
   // A module's own failover has preflight checks for this, but a step in the plan of another module has none.

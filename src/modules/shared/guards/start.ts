@@ -27,10 +27,9 @@ function refuseBeforeRepair(module: Module, results: readonly CheckResult[]): vo
   throw new RefusedError(`${found.cause}.`, { code: FUTILE, fix: `Type \`${findRemedy(module, [found]).command}\`.` });
 }
 
-function refuseDanger(module: Module, host: string, results: readonly CheckResult[], program?: string): void {
+function refuseDanger(module: Module, host: string, results: readonly CheckResult[]): void {
   const found = results
     .flatMap(({ stopped = [] }) => stopped)
-    .filter(({ service, isSafeWithNode }) => (program === undefined ? !isSafeWithNode : service === program))
     .find((one) => one.host === host && one.danger !== undefined);
   if (found?.danger !== undefined) throw refusal(module, found.danger, results);
 }
@@ -49,21 +48,17 @@ export async function guardDeploy(module: Module, inspector: Inspector): Promise
   refuseBeforeRepair(module, results);
 }
 
-/**
- * Throws RefusedError if the node that will listen on these ports must not start. If `program` is set, a program beside the
- * node starts, such as Sentinel. A repair may need that program, so only the program's own danger counts.
- */
+/** Throws RefusedError if the node that will listen on these ports must not start. */
 export async function guardStart(
   module: Module,
-  service: { host: string; ports: readonly number[]; program: string | undefined },
+  service: { host: string; ports: readonly number[] },
   inspector: Inspector,
 ): Promise<void> {
   const role = roleServing(module, inspector.inventory, service)?.role;
   // A proxy may use the same port as the nodes.
   if (role === undefined || role !== module.roles?.servers) return;
   const { results } = await inspector.runChecks(module);
-  if (service.program === undefined) refuseStart(module, service.host, results);
-  else refuseDanger(module, service.host, results, service.program);
+  refuseStart(module, service.host, results);
 }
 
 /**

@@ -7,9 +7,9 @@ from contextlib import contextmanager
 
 import redis
 
-from resp import REDIS_PORT, ask_redis, first, parse_info
+from resp import REDIS_PORT, first, parse_info
 from script import SECRETS
-from sentinels import poll
+from sentinels import follows, is_primary
 from writes import Ack, BaseDriver, RefusedError
 
 # Like an application without a timeout, a writer waits until its connection is closed.
@@ -54,9 +54,8 @@ def find_primary(members):
 
     We can't ask the Sentinels, since only the hosts of the cluster may connect to them.
     """
-    roles = {member: poll(ask_redis, member, "ROLE") for member in members}
-    primaries = [member for member, role in roles.items() if first(role) == "master"]
-    replicas = [member for member, role in roles.items() if role[:2] == ["slave", first(primaries)]]
+    primaries = list(filter(is_primary, members))
+    replicas = [member for member in members if follows(member, first(primaries))]
     if len(primaries) != 1 or 2 * (1 + len(replicas)) <= len(members):
         raise ConnectionError("no primary")
     return primaries[0]

@@ -3,7 +3,7 @@
 import sys
 
 # Importing its wrapper, `socket`, would double the time that a question takes.
-from _socket import socket
+from _socket import gethostbyname, socket
 
 from script import SECRETS, uptime
 
@@ -126,6 +126,30 @@ def ask_redis(address, *words, seconds=QUESTION_SECONDS):
 
 def ask_sentinel(address, *words, seconds=QUESTION_SECONDS):
     return ask_once(address, SENTINEL_PORT, "SENTINEL_PASSWORD", *words, seconds=seconds)
+
+
+def is_own_address(address):
+    probe = socket()
+    try:
+        probe.bind((address, 0))
+    except OSError:
+        return False
+    finally:
+        probe.close()
+    return True
+
+
+def resolve(name, members=()):
+    """Returns the IPv4 address for a node's address or host name, or an empty text if there is none.
+
+    Debian resolves a host's own name to 127.0.1.1. For that name, the result is this host's address among `members`.
+    """
+    try:
+        address = gethostbyname(name) if name[:1].isalnum() else ""
+    except (OSError, ValueError, TypeError):
+        return ""
+    is_own_name = address != name and address.startswith("127.")
+    return next(filter(is_own_address, members), address) if is_own_name else address
 
 
 def first(reply):

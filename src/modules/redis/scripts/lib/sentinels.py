@@ -1,9 +1,27 @@
 """What the Sentinels know about the cluster. `members` are the addresses of all its nodes."""
 
-from resp import ERRORS, REDIS_PORT, ask_redis, ask_sentinel, first, list_pairs, parse_info
+from resp import ERRORS, REDIS_PORT, ask_redis, ask_sentinel, first, list_pairs, parse_info, resolve
+from script import SECRETS, parse_pairs
 
 # For questions that are repeated during a failover, which a dead node must not delay.
 POLL_SECONDS = 0.3
+
+
+def read_pairs(path):
+    """Returns the name and the value of each line in a file."""
+    with open(path) as file:
+        return [line.rstrip("\n").partition(" ")[::2] for line in file]
+
+
+def load_cluster(path):
+    """Reads the settings of an installed program, and makes their passwords the script's secrets.
+
+    Returns the settings by name, and the address of each node by its host name.
+    """
+    lines = read_pairs(path)
+    settings = dict(lines)
+    SECRETS.update(REDIS_PASSWORD=settings["redis-password"], SENTINEL_PASSWORD=settings["sentinel-password"])
+    return settings, parse_pairs(value for key, value in lines if key == "member")
 
 
 def choose_name(info, members):
@@ -52,16 +70,22 @@ def describe_peer(record):
     }
 
 
-def poll(ask, address, *words):
-    """The reply, or an empty one if there is none soon."""
+def poll(ask, address, *words, seconds=POLL_SECONDS):
+    """Returns the reply, or an empty reply if there is none within that time."""
     try:
-        return ask(address, *words, seconds=POLL_SECONDS)
+        return ask(address, *words, seconds=seconds)
     except ERRORS:
         return []
 
 
-def is_primary(address):
-    return first(poll(ask_redis, address, "ROLE")) == "master"
+def is_primary(address, seconds=POLL_SECONDS):
+    return first(poll(ask_redis, address, "ROLE", seconds=seconds)) == "master"
+
+
+def follows(address, primary):
+    """True if the node at `address` is a replica of `primary`, whether it is connected or not."""
+    role = poll(ask_redis, address, "ROLE")
+    return first(role) == "slave" and resolve(first(role[1:]), [primary]) == primary
 
 
 def is_promoted(address, name, members):
@@ -73,8 +97,11 @@ def is_promoted(address, name, members):
     )
 
 
-def find_majority(name, members):
-    """The IPv4 address that a majority of all Sentinels reports as the primary, or None."""
-    votes = [first(poll(ask_sentinel, member, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)) for member in members]
-    addresses = [vote for vote in votes if vote.isascii() and vote.replace(".", "").isdigit()]
-    return next((address for address in addresses if 2 * votes.count(address) > len(members)), None)
+def find_majority(name, members, seconds=POLL_SECONDS):
+    """Returns the IPv4 address that a majority of all Sentinels reports as the primary, or None.
+
+    This is the only way in which a host finds the primary. primary.ts has the worker's rules.
+    """
+    question = ("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)
+    votes = [resolve(first(poll(ask_sentinel, member, *question, seconds=seconds)), members) for member in members]
+    return next((vote for vote in votes if vote and 2 * votes.count(vote) > len(members)), None)

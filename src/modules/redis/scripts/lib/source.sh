@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
-# needs: system.sh preflight.sh services.sh redis.sh data.sh
+# needs: system.sh preflight.sh services.sh redis.sh
 #
 # Purpose: for backups and restores, find this host's Redis and Sentinel, and keep them stopped. A <program> is redis or sentinel.
 # Changes: files in /var/lib/keybuzz, and a drop-in or restart policy until the program is released.
@@ -12,6 +12,36 @@ KEPT_FILE=/var/lib/keybuzz/redis.kept
 HOLD_DROP_IN=keybuzz-restore.conf
 # The data files, keyed by the setting that names each.
 declare -A FILES=([dbfilename]=dump.rdb [appendfilename]=appendonly.aof [appenddirname]=appendonlydir)
+
+# is_deployed: this host's Redis is ours, not an adopted one.
+is_deployed() { [[ -f /etc/redis/keybuzz.conf && -z $(adopted_service "$REDIS_PORT") ]]; }
+
+# start_command: prints how the service is started, which may include a password; nothing if there is no such service.
+start_command() {
+  if [[ -n $CONTAINER ]]; then
+    inspect_container "$CONTAINER" '{{.Path}} {{join .Args " "}}'
+  else
+    systemctl show -p ExecStart --value "$SERVICE"
+  fi
+}
+
+# data_directory: prints its path on the host. A stopped Redis can't be asked, so this reads how it is started.
+data_directory() {
+  local start path='' file configured
+  if is_deployed; then
+    printf '%s' "$DATA"
+    return 0
+  fi
+  start=$(start_command) || return 1
+  if [[ -n $CONTAINER ]]; then path=$(inspect_container "$CONTAINER" '{{.Config.WorkingDir}}') || return 1; fi
+  if [[ $start =~ --dir\ +(/[^ ]+) ]]; then
+    path=${BASH_REMATCH[1]}
+  elif [[ $start =~ (/[^ ]+\.conf) ]] && file=$(service_file "${BASH_REMATCH[1]}") && [[ -f $file ]]; then
+    configured=$(sed -nE 's,^dir "?(/[^"]*)"?$,\1,p' -- "$file" | tail -n 1)
+    path=${configured:-$path}
+  fi
+  service_file "$path"
+}
 
 # read_version: prints the version, such as 7.4, even for a stopped container.
 read_version() {

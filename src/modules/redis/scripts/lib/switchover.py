@@ -2,12 +2,11 @@
 
 import signal
 import sys
-import time
 from contextlib import suppress
 
 from resp import ERRORS, REDIS_PORT, SENTINEL_PORT, Connection, ReplyError, ask_redis, first, list_pairs, parse_info
-from script import fact, fail, uptime
-from sentinels import find_majority, is_primary, list_peers
+from script import fact, fail, uptime, wait_for
+from sentinels import find_majority, is_primary
 
 SWITCH_SECONDS = 20
 SEE_STATUS = "See status redis."
@@ -33,15 +32,6 @@ def require_ok(connection, words, reason, fix):
 def try_command(address, *words, seconds=1):
     with suppress(*ERRORS):
         ask_redis(address, *words, seconds=seconds)
-
-
-def wait_for(find, deadline, interval):
-    """Returns the first true result of `find`, or None after the deadline."""
-    while uptime() <= deadline:
-        if result := find():
-            return result
-        time.sleep(interval)
-    return None
 
 
 def choose_pause(sentinel, name):
@@ -72,7 +62,7 @@ def request_failover(own, name, primary, others):
         "Check its version: CLIENT PAUSE ... WRITE needs 6.2 or newer.",
     )
     try:
-        if not wait_for(lambda: are_in_sync(primary, replicas), start + pause / 3, 0.01):
+        if not wait_for(lambda: are_in_sync(primary, replicas), start + pause / 3 - uptime(), 0.01):
             fail("The replicas did not catch up, so there was no failover.", "See replication-lag in status redis.")
         require_ok(
             sentinel,
@@ -111,7 +101,7 @@ def switch(own, name, members):
     primary = connect("Redis on this host", own, REDIS_PORT, "REDIS_PASSWORD")
     deadline = request_failover(own, name, primary, others) + SWITCH_SECONDS
     # Sentinel makes the new primary close its connections, so each question opens a new one.
-    new = wait_for(lambda: next(filter(is_primary, others), None), deadline, 0.01)
+    new = wait_for(lambda: next(filter(is_primary, others), None), deadline - uptime(), 0.01)
     if not new:
         fail(
             f"No replica was promoted within {SWITCH_SECONDS} s, but Sentinel may still do it.",
@@ -119,33 +109,14 @@ def switch(own, name, members):
         )
     follow(own, primary, new)
     fact("new-primary", new)
-    if not wait_for(lambda: find_majority(name, members) == new, deadline, 0.1):
+    if not wait_for(lambda: find_majority(name, members) == new, deadline - uptime(), 0.1):
         fail(f"{new} is the primary, but the Sentinels do not agree after {SWITCH_SECONDS} s.", SEE_STATUS)
 
 
-def run(own, name, *members):
+def run(own, name, members):
     # So that a cancelled run ends the pause.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     try:
         switch(own, name, members)
     except (*ERRORS, ValueError) as error:
         fail(f"Redis or Sentinel gave no valid reply during the failover: {error}", SEE_STATUS)
-
-
-def report_successor(own, name, *members):
-    """Exits with 1 unless the Sentinels agree on another primary, which confirms it."""
-    new = find_majority(name, members)
-    if new in (None, own) or not is_primary(new):
-        sys.exit(1)
-    fact("new-primary", new)
-
-
-def print_outside_candidate(own, name, *members):
-    """Prints `address:port` of a replica that Sentinel may promote and that is no member. Exits with 1 if unknown."""
-    try:
-        replicas = list_peers(own, "REPLICAS", name)
-    except ERRORS:
-        sys.exit(1)
-    candidates = [f"{peer['ip']}:{peer['port']}" for peer in replicas if peer["state"] == "candidate"]
-    ours = [f"{member}:{REDIS_PORT}" for member in members]
-    print(first([candidate for candidate in candidates if candidate not in ours]))

@@ -12,9 +12,8 @@ import os
 import sys
 from _socket import AF_UNIX, SHUT_WR, socket
 
-from resp import ask_redis
-from script import SECRETS, parse_pairs, uptime
-from sentinels import find_majority, is_primary, is_promoted, poll
+from script import uptime
+from sentinels import find_majority, follows, is_primary, is_promoted, load_cluster, read_pairs
 
 HAPROXY_SOCKET = "/run/haproxy-master.sock"
 # Bits of srv_admin_state.
@@ -24,12 +23,6 @@ DRAINED = 8
 
 class UnknownError(Exception):
     """Says why HAProxy may not be routing to the primary."""
-
-
-def read_pairs(path):
-    """The name and value of each line."""
-    with open(path) as file:
-        return [line.rstrip("\n").partition(" ")[::2] for line in file]
 
 
 def find_primary(name, addresses):
@@ -43,16 +36,12 @@ def find_primary(name, addresses):
     return candidate
 
 
-def follows(address, primary):
-    return address == primary or poll(ask_redis, address, "ROLE")[:2] == ["slave", primary]
-
-
 def list_to_drain(name, members, primary):
     """Spares a replica that was just promoted: it would get no writes until our next start."""
     return [
         member
         for member, address in members.items()
-        if not follows(address, primary) and not is_promoted(address, name, members.values())
+        if address != primary and not follows(address, primary) and not is_promoted(address, name, members.values())
     ]
 
 
@@ -126,10 +115,7 @@ def write_result(path, primary, reason):
 
 
 def main(settings_path, result_path):
-    lines = read_pairs(settings_path)
-    settings = dict(lines)
-    members = parse_pairs(value for key, value in lines if key == "member")
-    SECRETS.update(REDIS_PASSWORD=settings["redis-password"], SENTINEL_PASSWORD=settings["sentinel-password"])
+    settings, members = load_cluster(settings_path)
     primary, reason = update(settings["name"], settings["backend"], members)
     write_result(result_path, primary, reason)
     if reason:

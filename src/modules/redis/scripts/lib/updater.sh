@@ -1,27 +1,14 @@
 # shellcheck shell=bash
+# needs: program.sh
+#
 # Purpose: the program, service and timer that tell HAProxy which Redis the Sentinels consider the primary.
 # Changes: those of ensure_updater.
 
 UPDATER=keybuzz-redis-update-master
-UPDATER_PROGRAM=/usr/local/lib/keybuzz/redis-update-master
-UPDATER_SETTINGS=/etc/keybuzz/redis-update-master.conf
 UPDATER_RESULT=/run/$UPDATER/result
 UPDATER_UNITS=/etc/systemd/system
 
-# What updater.py imports. They lie beside the program; index.ts lists them for `remove`.
-UPDATER_IMPORTS=(script.py resp.py sentinels.py)
-
-# installed_python <file>: the script needs updater.py.
-installed_python() { printf '# Written by keybuzz.\n%s' "${PYTHON_FILES[$1]}"; }
-
-# updater_settings <master name> <backend> <name=address>...
-updater_settings() {
-  printf 'name %s\nbackend %s\n' "$1" "$2"
-  printf 'member %s\n' "${@:3}"
-  printf 'redis-password %s\nsentinel-password %s\n' "$REDIS_PASSWORD" "$SENTINEL_PASSWORD"
-}
-
-# LogLevelMax keeps each start and end, every 2 s, out of the journal. Python starts faster with -S.
+# LogLevelMax keeps each start and end, every 2 s, out of the journal.
 updater_service() {
   cat <<END
 # Written by keybuzz.
@@ -31,7 +18,7 @@ StartLimitIntervalSec=0
 
 [Service]
 Type=oneshot
-ExecStart=$PYTHON -B -E -S $UPDATER_PROGRAM $UPDATER_SETTINGS $UPDATER_RESULT
+ExecStart=$(program_command redis-update-master) $UPDATER_RESULT
 RuntimeDirectory=$UPDATER
 RuntimeDirectoryPreserve=yes
 TimeoutStartSec=6
@@ -55,14 +42,10 @@ WantedBy=timers.target
 END
 }
 
-# ensure_updater <master name> <backend> <name=address>...
+# ensure_updater <backend>: the script needs updater.py.
 ensure_updater() {
-  local file before action=''
-  ensure_dir /etc/keybuzz 0755 root:root
-  ensure_dir "${UPDATER_PROGRAM%/*}" 0755 root:root
-  for file in "${UPDATER_IMPORTS[@]}"; do ensure_file "${UPDATER_PROGRAM%/*}/$file" 0644 root:root installed_python "$file"; done
-  ensure_file "$UPDATER_PROGRAM" 0644 root:root installed_python updater.py
-  ensure_file "$UPDATER_SETTINGS" 0600 root:root updater_settings "$@"
+  local before action=''
+  ensure_program redis-update-master updater.py "backend $1"
   ensure_file "$UPDATER_UNITS/$UPDATER.service" 0644 root:root updater_service
   before=$CHANGES
   ensure_file "$UPDATER_UNITS/$UPDATER.timer" 0644 root:root updater_timer
