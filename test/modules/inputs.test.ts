@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { type HostWork, isScript } from '../../src/modules/contract/plan.ts';
+import type { HostReport } from '../../src/modules/contract/checks.ts';
+import { type HostWork, type Inputs, isScript, type ScriptStep } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { pathOfScript } from '../../src/modules/shared/assemble-script.ts';
@@ -7,13 +8,38 @@ import { inventory } from '../commands/fakes.ts';
 import { ALL_PLANS } from './all-plans.ts';
 import { Origins } from './evaluation/origins.ts';
 import { allScripts } from './evaluation/scripts.ts';
+import { buildInventory, withFaults } from './redis/cluster.ts';
+import { NODES, stop } from './redis/outages.ts';
 
 /** Set by bash, /etc/os-release, sshd or the unit of a step. */
 const ENVIRONMENT = /^(BASH_REMATCH|REPLY|EPOCHREALTIME|HOSTNAME|UID|ID|PATH|HOME|SSH_CONNECTION|KEYBUZZ_\w+)$/;
 
+/** For each repair whose choice has inputs, reports with which its module allows it. */
+const REPAIRABLE: Record<string, HostReport[]> = {
+  'redis/rebuild-server.sh': withFaults(stop('redis-02'), ['redis-02', { 'redis.error': 'AOF loading aborted' }]),
+  'redis/repair-start.sh': withFaults(...NODES.map((host) => stop(host))),
+};
+
+/** Returns the inputs that the worker's choice adds to a step. */
+function listChosenInputs({ script, choice }: Pick<ScriptStep, 'script' | 'choice'>): Inputs | undefined {
+  const module = MODULES.find(({ name }) => script.startsWith(`${name}/`));
+  const reports = REPAIRABLE[script];
+  if (reports !== undefined) return module?.chooseRepair?.(buildInventory(), reports, '')?.choice?.inputs;
+  const chosen = choice === undefined ? undefined : module?.choose?.(inventory, [], choice);
+  return chosen !== undefined && 'inputs' in chosen ? chosen.inputs : undefined;
+}
+
 const steps = [...ALL_PLANS.deployed, ...ALL_PLANS.adopted].flatMap((plan) => plan.steps);
 const calls: (HostWork & { script: string })[] = [
-  ...steps.flatMap((step) => (isScript(step) ? step.work.map((work) => ({ ...work, script: step.script })) : [])),
+  ...steps
+    .filter(isScript)
+    .flatMap((step) =>
+      step.work.map(({ host, inputs }) => ({
+        host,
+        inputs: { ...inputs, ...listChosenInputs(step) },
+        script: step.script,
+      })),
+    ),
   ...MODULES.flatMap((module) => [...module.probes(inventory), ...(module.outsideProbes?.(inventory) ?? [])]),
 ];
 const scripts = allScripts();

@@ -45,7 +45,7 @@ describe.each<[string, (inspector: Inspector) => Promise<void>]>([
     ['no other node than the primary has data', [stop('redis-02', 0), stop('redis-03', 0), ...forgetful()]],
     ['no node has data', NODES.map((host) => stop(host, 0))],
     ['Redis is not installed there', [...ALL_STOPPED, ['redis-03', { 'redis.installed': 'no' }]]],
-  ])('is allowed if %s', async (__, faults, unreachable) => {
+  ])('is allowed if %s', async (...[, faults, unreachable]) => {
     await expect(startWith(faults, unreachable)).resolves.toBeUndefined();
   });
 
@@ -66,7 +66,7 @@ describe.each<[string, (inspector: Inspector) => Promise<void>]>([
       ],
       ['redis-01'],
     ],
-  ])('is refused in favour of the repair if %s', async (__, faults, unreachable) => {
+  ])('is refused in favour of the repair if %s', async (...[, faults, unreachable]) => {
     await expect(startWith(faults, unreachable)).rejects.toMatchObject({
       fix: expect.stringContaining('`repair redis'),
     });

@@ -33,7 +33,7 @@ describe('the safety rule for rebuilding a Redis node', () => {
   ])('refuses, and offers no repair: %s', (reason, fault) => {
     const answers = withTornReplica(fault);
     expect(choose(answers)?.refusal?.reason).toContain(reason);
-    expect(findRemedy(redis, assessAnswers(answers)).command).not.toMatch(/^repair/);
+    expect(findRemedy(redis, assessAnswers(answers)).command ?? '').not.toMatch(/^repair/);
   });
 
   it.each(['redis-01', 'redis-02', 'redis-03'])('refuses while %s is unreachable', (host) => {
