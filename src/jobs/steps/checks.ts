@@ -50,9 +50,8 @@ interface ProbeResult {
 async function runProbe(
   context: WorkerContext,
   module: Module,
-  probe: Probe,
+  { fallback = 'imported', ...probe }: Probe & Pick<CheckRequest, 'fallback'>,
   signal: AbortSignal,
-  fallback: Fallback = 'imported',
 ): Promise<ProbeResult> {
   const { host } = probe;
   try {
@@ -141,7 +140,7 @@ export async function runChecks(
   request: CheckRequest,
   signal: AbortSignal,
 ): Promise<CheckRound> {
-  const { module, hosts } = request;
+  const { module, hosts, fallback } = request;
   const { inventory } = context;
   const isIncluded = (name: string) => hosts?.includes(name) ?? true;
   // Each probe listens to the signal, and Node warns of a leak above ten listeners.
@@ -149,7 +148,7 @@ export async function runChecks(
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const probes = module.probes(inventory).filter(({ host }) => isIncluded(host));
   const [own, outside, cloud, git] = await Promise.all([
-    queue.addAll(probes.map((probe) => () => runProbe(context, module, probe, signal, request.fallback))),
+    queue.addAll(probes.map((probe) => () => runProbe(context, module, { ...probe, fallback }, signal))),
     Promise.all((module.outsideProbes?.(inventory) ?? []).map((probe) => runProbe(context, module, probe, signal))),
     hosts === undefined ? probeCloud(context, module, signal) : [],
     probeGit(context, module),

@@ -99,6 +99,23 @@ function adoptionSteps(module: Module, ports: Adoption['ports'], isUndo: boolean
   };
 }
 
+/** Adds the operations `adopt` and `adopt --undo` to a module. `expand` turns the module's tasks into an operation. */
+function withAdoption<R extends string>(
+  module: Module,
+  { repair, ...adoption }: NonNullable<Definition<R, never>['adoption']>,
+  expand: (tasks: Tasks<R>) => Operation,
+): Module {
+  return {
+    ...module,
+    adoption: { ...adoption, ...(repair && { repair: { ...repair, operation: expand(repair.tasks) } }) },
+    operations: {
+      ...module.operations,
+      adopt: adoptionSteps(module, adoption.ports, false),
+      'adopt --undo': adoptionSteps(module, adoption.ports, true),
+    },
+  };
+}
+
 /** Adds the check `cluster-ports` to a module that has ports which only its cluster may use. */
 function withClusterPorts(module: Module): Module {
   const { roles = {} } = module;
@@ -130,19 +147,7 @@ function getChoice<Choose>(choices: Readonly<Record<string, Choose>>, name: stri
  * lock that has its name.
  */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
-  const {
-    hosts,
-    inputs,
-    status,
-    read,
-    repairs = [],
-    choices = {},
-    adoption,
-    leave,
-    rejoin,
-    catchUp,
-    ...data
-  } = definition;
+  const { hosts, inputs, status, read, repairs = [], choices, adoption, leave, rejoin, catchUp, ...data } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;
   const checkedRoles = adoption?.isAnySize ? withAnySize(roles) : roles;
   const siteIn = (inventory: Inventory) => findSite(name, checkedRoles, inventory);
@@ -198,17 +203,7 @@ export function defineModule<State, R extends string = never>(definition: Defini
       const state = read(site, reports);
       return chooseRepair(repairs, { site, state, results: runChecks(state) }, wanted);
     },
-    choose: (inventory, reports, choice) => getChoice(choices, choice)(read(siteIn(inventory), reports)),
+    choose: (inventory, reports, choice) => getChoice(choices ?? {}, choice)(read(siteIn(inventory), reports)),
   };
-  if (adoption === undefined) return withClusterPorts(module);
-  const { repair, ...rest } = adoption;
-  return {
-    ...withClusterPorts(module),
-    adoption: { ...rest, ...(repair && { repair: { ...repair, operation: expand(repair.tasks) } }) },
-    operations: {
-      ...module.operations,
-      adopt: adoptionSteps(module, adoption.ports, false),
-      'adopt --undo': adoptionSteps(module, adoption.ports, true),
-    },
-  };
+  return withClusterPorts(adoption === undefined ? module : withAdoption(module, adoption, expand));
 }

@@ -44,7 +44,11 @@ describe.each<[string, (inspector: Inspector) => Promise<void>]>([
     ["a primary has a replica, and the Sentinels can't save", forgetful()],
     ['no other node than the primary has data', [stop('redis-02', 0), stop('redis-03', 0), ...forgetful()]],
     ['no node has data', NODES.map((host) => stop(host, 0))],
-    ['Redis is not installed there', [...ALL_STOPPED, ['redis-03', { 'redis.installed': 'no' }]]],
+    [
+      'Redis is not installed there, although another host is unreachable',
+      [...NODES.map((host) => stop(host, 0)), ['redis-03', { 'redis.installed': 'no' }]],
+      ['redis-02'],
+    ],
   ])('is allowed if %s', async (...[, faults, unreachable]) => {
     await expect(startWith(faults, unreachable)).resolves.toBeUndefined();
   });
