@@ -31,15 +31,13 @@ function listChosenInputs({ script, choice }: Pick<ScriptStep, 'script' | 'choic
 
 const steps = [...ALL_PLANS.deployed, ...ALL_PLANS.adopted].flatMap((plan) => plan.steps);
 const calls: (HostWork & { script: string })[] = [
-  ...steps
-    .filter(isScript)
-    .flatMap((step) =>
-      step.work.map(({ host, inputs }) => ({
-        host,
-        inputs: { ...inputs, ...listChosenInputs(step) },
-        script: step.script,
-      })),
-    ),
+  ...steps.filter(isScript).flatMap((step) =>
+    step.work.map(({ host, inputs }) => ({
+      host,
+      inputs: { ...inputs, ...listChosenInputs(step) },
+      script: step.script,
+    })),
+  ),
   ...MODULES.flatMap((module) => [...module.probes(inventory), ...(module.outsideProbes?.(inventory) ?? [])]),
 ];
 const scripts = allScripts();
