@@ -77,7 +77,7 @@ const describeSentinel = (address: Address) => ({
     peers: groups(z.object({ ip: address, port: text, state: text, role: text })),
     tilt: flag('1', '0'),
     password: z.enum(['yes', 'no', 'protected']),
-    /** True if the file of a running Sentinel has the latest failover that the Sentinel knows. */
+    /** True if the file of a running Sentinel has the primary that the Sentinel currently names. */
     saved: flag(),
     /** The primary in the Sentinel's file. A stopped Sentinel has this fact, too. */
     'saved-primary': address.optional(),

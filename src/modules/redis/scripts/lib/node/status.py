@@ -5,7 +5,18 @@ import re
 from contextlib import suppress
 
 from diagnosis import LOG_LINES, report_cut_off, report_error, report_start_error
-from resp import ERRORS, REDIS_PORT, SENTINEL_PORT, ReplyError, ask_redis, ask_sentinel, list_pairs, parse_info
+from resp import (
+    ERRORS,
+    REDIS_PORT,
+    SENTINEL_PORT,
+    ReplyError,
+    ask_redis,
+    ask_sentinel,
+    first,
+    list_pairs,
+    parse_info,
+    resolve,
+)
 from script import fact
 from sentinels import choose_name, list_peers
 from settings import (
@@ -189,24 +200,26 @@ def report_peers(address, name, members):
 
 
 def report_running_sentinel(address, members):
-    """Returns the path of Sentinel's file and its current `config-epoch`. Raises one of ERRORS without a reply."""
+    """Returns the path of Sentinel's file and its current primary. Raises one of ERRORS without a reply."""
     info = parse_info(ask_sentinel(address, "INFO"))
     if not (name := choose_name(info, members)):
         raise ReplyError("it monitors no primary")
     primary = dict(list_pairs(ask_sentinel(address, "SENTINEL", "MASTER", name)))
+    # During a failover, only this command and the file name the promoted node.
+    current = first(ask_sentinel(address, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", name))
     fact("sentinel", "answers")
     report_pairs(pick("sentinel.", primary, ["ip", "flags", "role-reported-time"]))
     report_pairs(pick("sentinel.", {"tilt": info.get("sentinel_tilt")}, ["tilt"]))
     report_pairs(check_password("sentinel", address, SENTINEL_PORT))
     report_quorum(address, name)
     report_peers(address, name, members)
-    return info.get("config_file"), primary.get("config-epoch", "0")
+    return info.get("config_file"), resolve(current, members)
 
 
 def report_sentinel(address, members):
-    service, config, epoch = find_sentinel(), None, ""
+    service, config, current = find_sentinel(), None, None
     try:
-        config, epoch = report_running_sentinel(address, members)
+        config, current = report_running_sentinel(address, members)
     except ERRORS as error:
         if str(error).startswith("-DENIED"):
             report_pairs([("sentinel", "refuses"), ("sentinel.password", "protected")])
@@ -217,8 +230,9 @@ def report_sentinel(address, members):
         fact("sentinel.saved-primary", saved_primary)
     if saved_epoch is not None:
         fact("sentinel.saved-epoch", saved_epoch)
-    if re.fullmatch("[0-9]{1,15}", epoch):
-        fact("sentinel.saved", "yes" if saved_epoch is not None and saved_epoch >= int(epoch) else "no")
+    # The epochs may differ: a Sentinel that learns a higher epoch for the same primary doesn't rewrite its file.
+    if current is not None:
+        fact("sentinel.saved", "yes" if saved_epoch is not None and saved_primary == current else "no")
 
 
 def report(address, *members):
