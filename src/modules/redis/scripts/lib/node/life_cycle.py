@@ -6,7 +6,7 @@
 import sys
 
 import switchover
-from resp import ERRORS, REDIS_PORT, ask_redis, first
+from resp import ERRORS, QUESTION_SECONDS, REDIS_PORT, ask_redis, first
 from roles import ask_sentinels, read_info, set_role, wait_while_busy
 from script import applying, change, check, fact, fail, refuse, uptime, wait_for
 from sentinels import find_majority, find_master_name, is_primary, list_peers, poll
@@ -20,15 +20,24 @@ def require_majority(members):
     )
 
 
+def leads(own, members):
+    """True if this node is the primary.
+
+    A preview does without a majority of the Sentinels, because the preflight checks explain that fault better.
+    """
+    primary = require_majority(members) if applying() else ask_sentinels(members)
+    return primary == own if primary else is_primary(own, QUESTION_SECONDS)
+
+
 def require_lead(own, *members):
     """Checks that the worker's choice for a failover or drill still holds."""
-    if require_majority(members) != own:
+    if not leads(own, members):
         refuse("This node is no longer the primary of Redis.", "See status redis, then try again.")
 
 
 def require_successor(own, *members):
     """Refuses if this node is the primary, and Sentinel could promote a replica to which HAProxy doesn't route."""
-    if require_majority(members) != own:
+    if not leads(own, members):
         return
     try:
         replicas = list_peers(own, "REPLICAS", find_master_name(members))
@@ -44,7 +53,7 @@ def require_successor(own, *members):
 
 def leave(host, proxies, own, *members):
     """Hands over to a replica if this node is the primary. `proxies` has the addresses of the proxies, with spaces."""
-    if require_majority(members) != own:
+    if not leads(own, members):
         return
     change("primary", "redis", "fails over to a replica, with writes paused meanwhile")
     if not applying():
