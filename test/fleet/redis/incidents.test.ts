@@ -166,7 +166,8 @@ describe('incidents of Redis', () => {
       await Promise.all(replicas.map((host) => stop(host)));
       await on(real.fleet, primary, `touch ${PERMIT}; systemctl start redis-server redis-sentinel`);
       await verdict(String.raw`down: Redis has no confirmed primary \[repair redis\]`);
-      for (const text of ['deploy redis', `restart ${last} redis-server`, `restart ${last} redis-sentinel`]) {
+      expect(await readRefusal(real, 'deploy redis')).toMatch(/no confirmed primary.*repair redis/);
+      for (const text of [`restart ${last} redis-server`, `restart ${last} redis-sentinel`]) {
         expect(await outcome(text)).toMatch(/^refused: .*repair redis/);
       }
       expect(await outcome(`repair redis ${primary}`)).toMatch(new RegExp(`^refused: ${last} was the primary last`));

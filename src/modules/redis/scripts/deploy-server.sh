@@ -135,8 +135,9 @@ preflight_sentinel() {
 # preflight_start: to set up or start Redis or Sentinel, the worker must have chosen a primary, and that choice must still hold.
 preflight_start() {
   if [[ $REDIS_RUNNING == yes && $REDIS_STATE == ours && $SENTINEL_RUNNING == yes && $SENTINEL_STATE == ours ]]; then return 0; fi
+  # The run only pauses, because the cause may be a host that is unreachable for a moment.
   if [[ -z $PRIMARY ]]; then
-    refuse_run "Redis has no confirmed primary, so a node with old data could overwrite newer data." \
+    refuse "Redis has no confirmed primary, so a node with old data could overwrite newer data." \
       "Type repair redis. If no node has any data, restore a backup, or remove redis and deploy it again."
   fi
   # During the preview of a new cluster, the primary doesn't run yet.
