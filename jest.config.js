@@ -7,7 +7,9 @@ const SUITES = {
   python: ['**/test/modules/**/*.python.test.ts'],
   flow: inFolders('flow'),
   browser: inFolders('browser'),
-  chaos: inFolders('attack', 'chaos', 'scale'),
+  chaos: inFolders('attack', 'chaos'),
+  // Beside the dozens of processes of a chaos test, a worker of these tests would take two minutes just to start.
+  scale: inFolders('scale'),
   fleet: inFolders('fleet'),
 };
 
@@ -24,6 +26,6 @@ export default {
   testEnvironment: `<rootDir>/test/jest/${suite === 'fleet' ? 'fleet-environment' : 'environment'}.js`,
   testTimeout: suite === 'fleet' ? 1_200_000 : 120_000,
   // Most test files mostly wait, but those of these suites start many processes.
-  maxWorkers: { flow: 3, browser: 2, chaos: 3, fleet: 1 }[suite] ?? 2 * availableParallelism(),
+  maxWorkers: { flow: 3, browser: 2, chaos: 3, scale: 2, fleet: 1 }[suite] ?? 2 * availableParallelism(),
   reporters: ['default', ...(suite === undefined ? ['<rootDir>/test/jest/left-out.js'] : [])],
 };

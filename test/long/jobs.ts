@@ -20,7 +20,7 @@ export interface Job {
 export const JEST = [process.execPath, projectFile('node_modules/jest/bin/jest.js'), '--forceExit'];
 
 /** The suites of jest.config.js whose files are jobs. */
-const SUITES = ['fleet', 'chaos', 'flow', 'python'];
+const SUITES = ['fleet', 'chaos', 'scale', 'flow', 'python'];
 
 /** These files run a second time on Debian 12 hosts, with only the tests that CI would run. */
 const ON_DEBIAN_12 = ['fleet/update/base', 'fleet/update/host', 'fleet/update/redis-adopted', 'fleet/running/redis'];
