@@ -111,6 +111,8 @@ describe('The daily digest in Redis', () => {
     await becomes(['0 8 * * * Europe/Paris']);
     closers.push(open().digests.consume({ at: '07:30', zone: 'UTC' }, nothing));
     await becomes(['30 7 * * * UTC']);
+    // The earlier bots stop first, as in a restart. Otherwise they would take the schedule for lost, and restore it.
+    for (const close of closers.splice(0).reverse()) await close();
     closers.push(open().digests.consume(undefined, nothing));
     await becomes([]);
     expect(await queue.getDelayedCount()).toBe(0);
