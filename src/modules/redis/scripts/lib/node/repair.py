@@ -46,7 +46,8 @@ class Node:
         if files := self.list_files():
             try:
                 os.mkdir(kept)
-                # Redis could replace the new directory by a link, so the command gets the open directory.
+                # A hacked Redis could replace the new directory by a link, and make root write somewhere else.
+                # So we open the directory first, and give the command the path of that file descriptor.
                 opened = f"/proc/{os.getpid()}/fd/{os.open(kept, os.O_DIRECTORY | os.O_NOFOLLOW)}"
             except OSError as error:
                 fail(f"Could not create {kept}: {error.strerror}.", "Check its disk, then resume the run.")
