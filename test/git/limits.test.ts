@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from '@jest/globals';
 import { readManifests } from '../../src/git/manifests.ts';
 import { manifest, toContents, toTree } from './contents.ts';
@@ -28,8 +29,11 @@ describe('the reader of the manifests', () => {
   it("is stopped at its time limit, and doesn't use the worker's thread until then", async () => {
     // The library takes minutes for this, because it looks for each alias' anchor from the start.
     const aliases = repeat(100_000, (index) => `- &a${index} v\n- *a${index}\n`);
-    const seconds = await measure(() => expect(read(aliases, { seconds: 2 })).rejects.toThrow('took more than 2 s'));
-    expect(seconds).toBeLessThan(1);
+    // Timers fire in the order of their deadlines. This timer is only late if the parser blocks the thread.
+    const timer = setTimeout(1900, 'the timer');
+    const reading = read(aliases, { seconds: 2 });
+    expect(await Promise.race([timer, reading.catch(() => 'the reader')])).toBe('the timer');
+    await expect(reading).rejects.toThrow('took more than 2 s');
   });
 
   it('is stopped at its memory limit, and names the file', async () => {
