@@ -1,7 +1,8 @@
 """Calls a function in one of a script's Python files, which come in a bundle instead of from the disk.
 
 Arguments: the path of the bundle, `file.function`, then the function's arguments.
-The bundle holds the name and value of each file and each secret, all terminated by NUL.
+The bundle holds the name and value of each file, secret and input, all terminated by NUL. The names of secrets are in
+upper case.
 """
 
 import sys
@@ -39,7 +40,10 @@ def main(path, target, *arguments):
         words = file.read().split("\0")[:-1]
     bundle = dict(zip(words[::2], words[1::2], strict=True))
     sys.meta_path.insert(0, Importer(bundle))
-    __import__("script").SECRETS.update((name, value) for name, value in bundle.items() if not name.endswith(".py"))
+    script = __import__("script")
+    for name, value in bundle.items():
+        if not name.endswith(".py"):
+            (script.SECRETS if name.isupper() else script.INPUTS)[name] = value
     module, function = target.split(".")
     getattr(__import__(module), function)(*arguments)
 

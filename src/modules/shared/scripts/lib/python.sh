@@ -15,11 +15,15 @@ require_python() {
 }
 require_python
 
-# print_bundle: prints the Python files and the script's secrets, as loader.py reads them.
+# A module's library may fill this list with pairs of a name in lower case and a value. Python finds them in INPUTS.
+PYTHON_INPUTS=()
+
+# print_bundle: prints the Python files, the script's secrets and PYTHON_INPUTS, as loader.py reads them.
 print_bundle() {
   local file name
   for file in "${!PYTHON_FILES[@]}"; do printf '%s\0' "$file" "${PYTHON_FILES[$file]}"; done
   for name in "${SECRET_NAMES[@]}"; do printf '%s\0' "$name" "${!name:-}"; done
+  for name in "${PYTHON_INPUTS[@]}"; do printf '%s\0' "$name"; done
 }
 
 # run_python <file without .py>.<function> [<argument>...]: the function gets stdin, and ends with sys.exit to return a status.

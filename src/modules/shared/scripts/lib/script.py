@@ -6,6 +6,8 @@ import time
 
 # Those of SECRET_NAMES, by name; an optional one may be empty. Names of users and databases are no secrets.
 SECRETS: dict[str, str] = {}
+# The values of PYTHON_INPUTS in python.sh, by name.
+INPUTS: dict[str, str] = {}
 
 
 def applying():
@@ -20,6 +22,11 @@ def protocol_line(*words):
 
 def fact(key, value):
     protocol_line("fact", key, value)
+
+
+def fact_if_set(key, value):
+    if value not in (None, ""):
+        fact(key, value)
 
 
 def change(kind, target, detail):

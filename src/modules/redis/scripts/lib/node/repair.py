@@ -1,8 +1,8 @@
 """This host's share of the repairs in start.ts and rebuild.ts. The worker has chosen the primary."""
 
 import os
-import time
 
+from files import format_now
 from roles import read_info, require_primary, start_with_role, wait_for_copy
 from script import applying, change, check, fact, fail, refuse
 from settings import (
@@ -42,7 +42,7 @@ class Node:
 
         The new directory is inside the data directory, which may be a mount point.
         """
-        kept = f"{self.directory}/{prefix}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
+        kept = f"{self.directory}/{prefix}-{format_now()}"
         if files := self.list_files():
             try:
                 os.mkdir(kept)

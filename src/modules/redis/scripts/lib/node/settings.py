@@ -3,8 +3,9 @@
 import os
 import re
 
+from files import read_regular_file, replace_file
 from resp import REDIS_PORT, SENTINEL_PORT, resolve
-from service import find_service, read_adoptions, read_regular_file
+from service import find_service, read_adoptions
 
 # The data directory of a node that KeyBuzz has deployed.
 DATA = "/opt/keybuzz/redis/data"
@@ -122,20 +123,8 @@ def find_config_on_host(service):
 
 def replace_lines(path, lines):
     """Replaces a file in one step, and keeps its owner and mode."""
-    old, temporary = os.lstat(path), f"{path}.new"
-    if os.path.lexists(temporary):
-        os.unlink(temporary)
-    descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    with open(descriptor, "w", errors="surrogateescape") as file:
-        os.fchown(descriptor, old.st_uid, old.st_gid)
-        os.fchmod(descriptor, old.st_mode & 0o777)
-        file.writelines(f"{line}\n" for line in lines)
-        file.flush()
-        os.fsync(descriptor)
-    os.replace(temporary, path)
-    directory = os.open(os.path.dirname(path), os.O_RDONLY)
-    os.fsync(directory)
-    os.close(directory)
+    old = os.lstat(path)
+    replace_file(path, "".join(f"{line}\n" for line in lines), (old.st_uid, old.st_gid), old.st_mode & 0o777)
 
 
 def save_role(path, own, primary):

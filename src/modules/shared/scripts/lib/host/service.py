@@ -9,19 +9,23 @@ An object keeps the service's configuration as it was when the script first aske
 
 import os
 import re
-import stat
 from functools import cached_property
 
+from files import FILE_BYTES_MAX, read_regular_file
 from script import fail, refuse, wait_for
 from system import (
     ask_docker,
+    docker_runs,
+    execute,
     find_listening_pid,
-    list_root_processes,
+    list_processes,
     read_cgroup,
     read_text,
+    read_user_id,
     run,
     run_docker,
     show_unit,
+    try_change,
 )
 
 # `adopt` writes this file. It has a line for each port, such as `6379 docker redis`.
@@ -31,23 +35,10 @@ UNIT_CGROUP = re.compile(r".*/([A-Za-z0-9_][A-Za-z0-9_:.@\\-]*\.service)")
 CONTAINER_CGROUP = re.compile(r"/docker[-/]([0-9a-f]{64})")
 # A service is killed if it has not stopped after this time. Docker's default of 10 s is too short for a database.
 STOP_SECONDS = 300
-FILE_BYTES_MAX = 1_000_000
 # A process that has ended with one of these statuses was stopped or killed, so its log has no error to show.
 HARMLESS_STATUSES = ("", "0", "9", "15", "137", "143")
 # The ID of systemd's journal message "Main process exited".
 PROCESS_EXIT_MESSAGE = "98e322203f7a4ed290d09fe03c09fe15"
-
-
-def read_regular_file(path):
-    """Returns the text of a file whose path has no symbolic links. Raises OSError for a link, a device or a pipe.
-
-    A service chooses the path and may replace the file at any time, so the test is made on the open file.
-    """
-    descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
-    with open(descriptor, errors="surrogateescape") as file:
-        if os.readlink(f"/proc/self/fd/{descriptor}") != path or not stat.S_ISREG(os.fstat(descriptor).st_mode):
-            raise OSError(f"{path} is not a regular file")
-        return file.read(FILE_BYTES_MAX)
 
 
 class Service:
@@ -61,10 +52,18 @@ class Service:
         host = os.uname().nodename.partition(".")[0]
         fail(f"{self.name} did not {action}.", f"See logs {host} {self.name}.")
 
-    def stop(self):
-        """Stops the service, and waits until it has no process. A service that is already stopped stays stopped."""
+    @property
+    def is_adopted(self):
+        return [self.runtime, self.name] in read_adoptions().values()
+
+    def start(self):
+        if not self.try_start():
+            self.fail("start")
+
+    def stop(self, seconds=STOP_SECONDS):
+        """Stops the service, and waits until it has no process. The service is killed after that many seconds."""
         self.require_stoppable()
-        if not self.try_stop() or not wait_for(self.is_down, 60):
+        if not self.try_stop(seconds) or not wait_for(self.is_down, 60):
             self.fail("stop")
 
     def read_file(self, path):
@@ -76,6 +75,8 @@ class Service:
 
 class Unit(Service):
     """A systemd unit whose program runs directly on the host."""
+
+    runtime = "systemd"
 
     @property
     def boot_unit(self):
@@ -111,6 +112,14 @@ class Unit(Service):
         runs_container = re.match(r"\S*docker ", self.command_line)
         return None if runs_container else os.path.realpath(path)
 
+    def find_pid(self):
+        """Returns the PID of the service's main process, or 0 without such a process."""
+        return int(show_unit(self.name, "MainPID")["MainPID"] or 0)
+
+    def execute(self, command, stdin="", seconds=10):
+        """Runs a client program where the service is installed, and returns what `system.execute` returns."""
+        return execute(command, stdin, seconds)
+
     def require_stoppable(self):
         if re.match(r"(docker|containerd|sshd?|systemd-[^.@]+)([.@]|$)", self.name):
             refuse(f"The whole host depends on {self.name}, so KeyBuzz never stops it.", "Stop it on the host.")
@@ -118,12 +127,15 @@ class Unit(Service):
     def try_start(self):
         # This clears systemd's limit for repeated starts, because the cause of earlier failures may be gone.
         run("systemctl", "reset-failed", self.name)
-        return run("systemctl", "start", self.name, seconds=None) is not None
+        return try_change("systemctl", "start", self.name)
 
-    def try_stop(self):
-        # Some units wait for ever, and a Redis that can't save its data ignores SIGTERM.
-        has_stopped = run("systemctl", "stop", self.name, seconds=STOP_SECONDS) is not None
-        return has_stopped or run("systemctl", "kill", "--signal=KILL", self.name) is not None
+    def try_stop(self, seconds):
+        if not try_change("systemctl", "stop", "--no-block", self.name):
+            return self.is_down()
+        # Some units wait for ever, and a database may ignore SIGTERM. The process may end just before the signal.
+        if not wait_for(self.is_down, seconds):
+            run("systemctl", "kill", "--signal=KILL", self.name)
+        return True
 
     def is_down(self):
         """True if the service has no process, and systemd is not about to start one."""
@@ -145,6 +157,10 @@ class Unit(Service):
         is_error = state["Result"] in ("exit-code", "core-dump", "protocol")
         return is_error and state["ExecMainStatus"] not in ("137", "143")
 
+    def was_restarted(self):
+        """True if the service's supervisor has started it again after a crash."""
+        return show_unit(self.name, "NRestarts")["NRestarts"] not in ("", "0")
+
     def log(self, lines):
         """Returns the last lines that the service has written since the boot, without systemd's messages about it."""
         return read_journal(lines, f"_SYSTEMD_UNIT={self.name}")
@@ -157,6 +173,7 @@ def read_journal(lines, *arguments):
 class Container(Service):
     """A container that Docker supervises. The class Unit documents the methods and properties."""
 
+    runtime = "docker"
     boot_unit = "docker.service"
     # We only learn of a container that runs or is adopted. If Docker doesn't show it, Docker may just be stopped.
     exists = True
@@ -205,21 +222,42 @@ class Container(Service):
             raise OSError(f"{self.container} can't read {path}")
         return text
 
+    def find_pid(self):
+        return self.inspect().get("State", {}).get("Pid", 0)
+
+    def execute(self, command, stdin="", seconds=10):
+        if not docker_runs():
+            return 1, "", "Docker is stopped"
+        return execute(["docker", "exec", "--interactive", self.container, *command], stdin, seconds)
+
+    def build_twin_command(self, name, options, command):
+        """Returns the command that runs a program in a temporary container, with this container's image and mounts.
+
+        That also works while this container is stopped. A leftover container with the same name is removed.
+        """
+        run_docker("rm", "--force", "--volumes", name)
+        shared = ["--rm", "--name", name, "--network", "host", "--no-healthcheck", "--volumes-from", self.container]
+        program, *arguments = command
+        return ["docker", "run", *shared, *options, "--entrypoint", program, self.details.get("Image", ""), *arguments]
+
     def require_stoppable(self):
         if self.details.get("HostConfig", {}).get("AutoRemove"):
             refuse(f"Stopping the container {self.name} would delete it.", "Recreate it without --rm, then try again.")
 
     def try_start(self):
-        return run_docker("start", self.container, seconds=None) is not None
+        return docker_runs() and try_change("docker", "start", self.container)
 
-    def try_stop(self):
-        return run_docker("stop", "-t", str(STOP_SECONDS), self.container, seconds=None) is not None
+    def try_stop(self, seconds):
+        return docker_runs() and try_change("docker", "stop", "-t", str(seconds), self.container)
 
     def is_down(self):
         return self.inspect().get("State", {}).get("Status") in ("created", "exited", "dead")
 
     def has_failed(self):
         return self.inspect().get("State", {}).get("ExitCode", 0) not in (0, 137, 143)
+
+    def was_restarted(self):
+        return self.inspect().get("RestartCount", 0) > 0
 
     def log(self, lines):
         return run_docker("logs", "--tail", str(lines), self.container) or ""
@@ -228,11 +266,14 @@ class Container(Service):
 class ContainerInUnit(Container):
     """A container that a systemd unit runs with `docker run`. The unit would undo a `docker stop`."""
 
+    runtime = "systemd"
+
     def __init__(self, container, unit):
         super().__init__(container.container, container.details)
         self.name = self.boot_unit = unit.name
         self.require_stoppable, self.try_start, self.try_stop = unit.require_stoppable, unit.try_start, unit.try_stop
         self.is_down, self.has_failed, self.log = unit.is_down, unit.has_failed, unit.log
+        self.was_restarted = unit.was_restarted
 
 
 def find_container(container_id):
@@ -242,8 +283,8 @@ def find_container(container_id):
     container = Container(details["Name"].removeprefix("/"), details)
     # No `docker run` owns a detached container, although a failing unit may try such a command every few seconds.
     client = r"start (-a|--attach) |run .*--name[= ]" if details["Config"]["AttachStdout"] else r"start (-a|--attach) "
-    for pid in list_root_processes(rf"\S*docker ({client}){re.escape(container.name)} "):
-        if unit := UNIT_CGROUP.fullmatch(read_cgroup(pid)):
+    for pid in list_processes(rf"\S*docker ({client}){re.escape(container.name)} "):
+        if read_user_id(pid) == 0 and (unit := UNIT_CGROUP.fullmatch(read_cgroup(pid))):
             return ContainerInUnit(container, Unit(unit[1]))
     return container
 
@@ -272,9 +313,11 @@ def read_adoptions():
     return {int(port): service for port, *service in filter(None, lines)}
 
 
+def make_service(runtime, name):
+    """Returns the service whose `runtime` and `name` were saved earlier."""
+    return Container(name) if runtime == "docker" else Unit(name)
+
+
 def find_service(port, own_unit):
     """Returns the service that listens on the port, or else the port's adopted service, or else `own_unit`."""
-    if service := find_listener(port):
-        return service
-    runtime, name = read_adoptions().get(port, ("systemd", own_unit))
-    return Container(name) if runtime == "docker" else Unit(name)
+    return find_listener(port) or make_service(*read_adoptions().get(port, ("systemd", own_unit)))

@@ -3,32 +3,52 @@
 import os
 import re
 import subprocess
+import time
 from _socket import AF_UNIX, socket
 from functools import cache
+
+from script import uptime
 
 # `ss` prints a process as ("name",pid=1,fd=3). A process chooses its own name, but `ss` ends the name before a `)`.
 SOCKET_PROCESS = re.compile(r'\("[^)]*",pid=(\d+),fd=\d+\)')
 FIRST_USER_ID = 1000
 DOCKER_SECONDS = 10
+CONNECT_SECONDS = 2
+TIMED_OUT = 124
+MISSING = 127
+
+
+def execute(command, stdin="", seconds=10, stderr=subprocess.PIPE):
+    """Returns the program's exit status, its output and its errors. With `seconds=None`, there is no timeout.
+
+    As in a shell, the status is 124 after a timeout, and 127 if the program is missing.
+    """
+    try:
+        data = stdin.encode(errors="surrogateescape")
+        result = subprocess.run(
+            command, input=data, stdout=subprocess.PIPE, stderr=stderr, timeout=seconds, check=False
+        )
+        status = result.returncode
+    except subprocess.TimeoutExpired as timeout:
+        result, status = timeout, TIMED_OUT
+    except OSError as error:
+        return MISSING, "", str(error)
+    return status, (result.stdout or b"").decode(errors="replace"), (result.stderr or b"").decode(errors="replace")
 
 
 def run(*command, seconds=10):
-    """Returns the program's output, or None if the program is missing, fails or takes longer than `seconds`.
+    """Returns the program's output, which includes its errors. Returns None if the program doesn't succeed in time."""
+    status, output, _ = execute(command, seconds=seconds, stderr=subprocess.STDOUT)
+    return output if status == 0 else None
 
-    With `seconds=None`, there is no timeout. The output includes what the program prints on stderr.
-    """
-    try:
-        result = subprocess.run(
-            command,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            timeout=seconds,
-            check=True,
-        )
-    except (OSError, subprocess.SubprocessError):
-        return None
-    return result.stdout.decode(errors="replace")
+
+def try_change(*command):
+    """Runs a program without a timeout, and returns True if it succeeds. The program's errors go into the run log."""
+    status, _, errors = execute(command, seconds=None)
+    for line in errors.splitlines():
+        # The indentation keeps a program from printing a line of our protocol.
+        print("", line, flush=True)
+    return status == 0
 
 
 def read_text(path):
@@ -38,6 +58,14 @@ def read_text(path):
             return file.read()
     except OSError:
         return ""
+
+
+def list_names(directory):
+    """Returns the names in a directory. The list is empty if the directory can't be read."""
+    try:
+        return sorted(os.listdir(directory))
+    except OSError:
+        return []
 
 
 def show_unit(unit, *names):
@@ -115,9 +143,40 @@ def find_listening_pid(port):
     return next((int(pid) for line in lines for pid in SOCKET_PROCESS.findall(line) if not is_of_user(pid)), None)
 
 
-def list_root_processes(pattern):
-    """Returns the PIDs of root's processes whose command line starts with this regular expression."""
+def listens(port):
+    """True if a process listens on the TCP port right now, and that process is not an ordinary user's."""
+    list_sockets.cache_clear()
+    return find_listening_pid(port) is not None
+
+
+def read_port_state(address, port):
+    """Returns `open`, `closed` if the connection is refused, or `silent` if the host can't be reached."""
+    connection = socket()
+    try:
+        connection.settimeout(CONNECT_SECONDS)
+        connection.connect((address, port))
+    except OSError as error:
+        return "closed" if isinstance(error, ConnectionRefusedError) else "silent"
+    finally:
+        connection.close()
+    return "open"
+
+
+def read_arguments(pid):
+    """Returns the program and the arguments of a process. The list is empty if the process has ended."""
+    return read_text(f"/proc/{pid}/cmdline").split("\0")[:-1]
+
+
+def read_start_time(pid):
+    """Returns when a process has started, in Unix seconds. The result is 0 if the process has ended."""
+    if not (fields := read_text(f"/proc/{pid}/stat").rpartition(")")[2].split()):
+        return 0
+    # Field 22 of proc_pid_stat(5) counts clock ticks since the boot.
+    return time.time() - uptime() + int(fields[19]) / os.sysconf("SC_CLK_TCK")
+
+
+def list_processes(pattern):
+    """Returns the PIDs of the processes whose command line starts with this regular expression."""
     matches = re.compile(pattern).match
     pids = filter(str.isdecimal, os.listdir("/proc"))
-    found = [pid for pid in pids if matches(read_text(f"/proc/{pid}/cmdline").replace("\0", " "))]
-    return [pid for pid in found if read_user_id(pid) == 0]
+    return [pid for pid in pids if matches(read_text(f"/proc/{pid}/cmdline").replace("\0", " "))]

@@ -2,9 +2,11 @@
 
 import os
 import re
+import time
+from contextlib import suppress
 
 from script import fact, refuse
-from system import read_text, run
+from system import execute, list_names, read_text, run
 
 FSTAB = "/etc/fstab"
 MOUNT_UNITS = "/etc/systemd/system"
@@ -12,6 +14,9 @@ REMOTE_TYPES = re.compile(r"nfs.*|cifs|smb.*|ceph|.*glusterfs|fuse\..*")
 # A file system may refuse writes while it still reports a few free blocks.
 UNUSABLE_BYTES = 256 * 1024
 MIB = 1024 * 1024
+HOUR = 3600
+# The file `<this path><mount point>` has a line `<time> <free KiB>` for each hour. The disk itself may be full.
+DISK_HISTORY = "/run/keybuzz-disk"
 
 
 def unescape(text):
@@ -66,9 +71,19 @@ def list_service_volumes(service, directory):
 
 
 def read_mounts():
-    """Returns the options of each mount point. Of several mounts on one directory, the last is in effect."""
+    """Returns the type and the options of each mount point. Of several mounts on one directory, the last counts."""
     rows = map(str.split, read_text("/proc/self/mounts").splitlines())
-    return {unescape(row[1]): row[3].split(",") for row in rows}
+    return {unescape(row[1]): [row[2], *row[3].split(",")] for row in rows}
+
+
+def find_mount_point(path):
+    """Returns the mount point of the file system that holds a path. The path need not exist."""
+    return max((point for point in read_mounts() if contains(point, os.path.realpath(path))), key=len)
+
+
+def is_read_only(path):
+    # ext4 shows emergency_ro when it has stopped writing after an error.
+    return bool({"ro", "emergency_ro"} & set(read_mounts()[find_mount_point(path)]))
 
 
 def find_unmounted(points):
@@ -125,10 +140,50 @@ def report_disk(directory):
     # Btrfs reports no inodes at all.
     if disk.f_bavail * disk.f_frsize < UNUSABLE_BYTES or (disk.f_files and not disk.f_favail):
         fact("disk.exhausted", "yes")
-    mounts = read_mounts()
-    # ext4 shows emergency_ro when it has stopped writing after an error.
-    if {"ro", "emergency_ro"} & set(mounts[max((point for point in mounts if contains(point, path)), key=len)]):
+    if is_read_only(path):
         fact("disk.read-only", path)
+
+
+def report_forecast(directory):
+    """Reports in how many days the directory's disk will be full, if the disk has been filling for at least an hour.
+
+    The forecast assumes the rate since the moment at which the disk had the most room in the last 24 hours.
+    """
+    point, now = find_mount_point(directory), int(time.time())
+    history = DISK_HISTORY + point.replace("/", "-")
+    samples = [(int(at), int(kib)) for at, kib in re.findall(r"(\d+) (\d+)\n", read_text(history))]
+    since, most = max(samples, key=lambda sample: sample[1], default=(now, 0))
+    with suppress(OSError):
+        disk = os.statvfs(point)
+        free = disk.f_bavail * disk.f_frsize // 1024
+        if most > free and now - since >= HOUR:
+            fact("disk.forecast", f"{free * (now - since) // (most - free) // (24 * HOUR)} {point}")
+        if not samples or now - samples[-1][0] >= HOUR:
+            with open(history, "w") as file:
+                file.writelines(f"{at} {kib}\n" for at, kib in [*samples[-24:], (now, free)])
+
+
+def require_durable(directory):
+    """Refuses a data directory that is read-only, is in memory, or holds the data of a removed service."""
+    if removed := [name for name in list_names(directory) if re.fullmatch(r"removed-\d+T\d+Z", name)]:
+        refuse(
+            f"{directory}/{min(removed)} has the data of a removed service, which a new one could delete.",
+            "Move its contents back up to use them again, or move it off the volume. Then try again.",
+        )
+    if is_read_only(directory):
+        refuse(f"The file system of {directory} is read-only.", "Remount it, or check its disk.")
+    if (kind := read_mounts()[find_mount_point(directory)][0]) in ("tmpfs", "ramfs"):
+        refuse(
+            f"{directory} is in memory ({kind}), so a reboot would delete it.", "Mount a disk there, then try again."
+        )
+
+
+def measure(directory):
+    """Returns the bytes that a directory uses on its disk."""
+    # `du` fails if a file is damaged or has just been deleted, but it still prints the total of the other files.
+    _, output, _ = execute(["du", "--summarize", "--block-size=1", "--", directory], seconds=None)
+    size = re.match(r"\d+", output)
+    return int(size[0]) if size else refuse(f"Can't measure {directory}.", "Check its disk.")
 
 
 def require_space(directory, needed_bytes):
