@@ -62,9 +62,16 @@ function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: H
   return { hosts: [...running, ...(isOneAtATime ? due.slice(0, 1) : due)], gate: gate && due.length > 0 };
 }
 
-function finishStep(step: Step, progress: StepState): NextAction {
-  const conclusive = getOrder(step) === 'any' ? progress.hosts.find(isConclusive) : undefined;
-  const bad = (conclusive === undefined ? progress.hosts : [conclusive]).filter(isFailedOrUnknown);
+/** True for a host that has failed in an earlier attempt, and that the step's new plan has replaced or no longer needs. */
+function isPlannedAway(state: RunState, step: Step, host: HostState): boolean {
+  const isPlannedAgain = isScript(step) && step.isPlannedAgain === true;
+  return isPlannedAgain && host.attempt < state.attempt && !isSelected(state, step, host);
+}
+
+function finishStep(state: RunState, step: Step, progress: StepState): NextAction {
+  const hosts = progress.hosts.filter((host) => !isPlannedAway(state, step, host));
+  const conclusive = getOrder(step) === 'any' ? hosts.find(isConclusive) : undefined;
+  const bad = (conclusive === undefined ? hosts : [conclusive]).filter(isFailedOrUnknown);
   const worst = bad.find((host) => host.status === 'unknown') ?? bad[0];
   const worstFirst = worst === undefined ? [] : [worst, ...bad.filter((host) => host !== worst)];
   return {
@@ -89,7 +96,7 @@ export function decideStep(state: RunState, step: Step, progress: StepState): Ne
     return { do: 'baseline', step: step.id };
   }
   const { hosts, gate } = nextHosts(state, step, progress);
-  if (hosts.length === 0) return finishStep(step, progress);
+  if (hosts.length === 0) return finishStep(state, step, progress);
   const isCancelled = state.cancel !== undefined && !isAlways(step);
   const allowed = isCancelled ? progress.hosts.filter(isRunning) : hosts;
   return { do: 'work', step: step.id, hosts: allowed.map(getName), gate: gate && !isCancelled };

@@ -1,6 +1,7 @@
 import { RefusedError } from '../../core/errors.ts';
+import type { HostReport } from '../../modules/contract/checks.ts';
 import type { Choices } from '../../modules/contract/facts.ts';
-import { BOT_ITSELF, moduleOfStep, type Choice, type ScriptStep, type Step } from '../../modules/contract/plan.ts';
+import { BOT_ITSELF, moduleOfStep, type Choice, type Step } from '../../modules/contract/plan.ts';
 import type { Problem } from '../run/events.ts';
 import { toProblem } from '../run/preview.ts';
 import { runChecks } from '../steps/checks.ts';
@@ -12,31 +13,31 @@ import { chooseRepair } from './preview-repair.ts';
 
 type Made = Pick<Choices, 'repair' | 'chosen'>;
 
-/** Collects the status of the step's module, and lets the module make its choice. Throws RefusedError if the module refuses. */
-async function choose({ context, state, installs, signal }: ReadJob, step: ScriptStep, name: string): Promise<Choice> {
-  const module = getModule(context, step.of ?? moduleOfStep(state.plan, step.id));
-  const fallback = installs.includes(module.name) ? 'generated' : undefined;
-  const { reports } = await runChecks(context, { module, fallback }, signal);
-  const choice = module.choose?.(context.inventory, reports, name) ?? {};
-  if ('reason' in choice) throw new RefusedError(choice.reason, { code: 'KEYBUZZ_NO_CHOICE', fix: choice.fix });
-  return choice;
-}
-
-async function chooseForSteps(job: ReadJob, steps: readonly Step[]): Promise<Made> {
-  const chosen = { ...job.state.preview?.chosen };
+/** Lets the modules make the choices of these steps. Throws RefusedError if a module refuses. */
+async function chooseForSteps({ context, state, installs, signal }: ReadJob, steps: readonly Step[]): Promise<Made> {
+  const chosen = { ...state.preview?.chosen };
+  // A module's status is collected once, so that all of its steps agree.
+  const statuses = new Map<string, readonly HostReport[]>();
   for (const step of steps) {
-    if (step.kind === 'script' && step.choice !== undefined) chosen[step.id] = await choose(job, step, step.choice);
+    if (step.kind !== 'script' || step.choice === undefined) continue;
+    const module = getModule(context, step.of ?? moduleOfStep(state.plan, step.id));
+    const fallback = installs.includes(module.name) ? 'generated' : undefined;
+    const reports = statuses.get(module.name) ?? (await runChecks(context, { module, fallback }, signal)).reports;
+    statuses.set(module.name, reports);
+    const choice = module.choose?.(context.inventory, reports, step.choice) ?? {};
+    if ('reason' in choice) throw new RefusedError(choice.reason, { code: 'KEYBUZZ_NO_CHOICE', fix: choice.fix });
+    chosen[step.id] = choice;
   }
   return Object.keys(chosen).length === 0 ? {} : { chosen };
 }
 
 /** A plan has the steps of all repairs that may be needed. The steps of the repairs that are not chosen get no host. */
 async function chooseForRepair(job: ReadJob): Promise<Made> {
-  const { choice = {}, ...repair } = await chooseRepair(job);
+  const { choice = {}, skippedStep, ...repair } = await chooseRepair(job);
   const chosen: Record<string, Choice> = {};
   for (const step of job.state.plan.steps) {
     if (step.kind !== 'script' || step.repair === undefined) continue;
-    chosen[step.id] = step.repair.name === repair.name ? choice : { hosts: [] };
+    chosen[step.id] = step.repair.name === repair.name && step.id !== skippedStep ? choice : { hosts: [] };
   }
   return { repair, chosen };
 }

@@ -7,19 +7,22 @@ import { isChange } from '../../modules/contract/plan.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
 import { readManagement } from '../store/managed-modules.ts';
 import { hasTouched } from '../run/next-action.ts';
-import type { RunState } from '../run/state.ts';
+import type { RunState, StepState } from '../run/state.ts';
 import { runChecks } from '../steps/checks.ts';
 import { getModule, type ReadJob } from '../steps/worker-context.ts';
 
 const code = 'KEYBUZZ_REPAIR_UNSAFE';
 
-/** True until the repair's step with `isPlannedAgain` has begun. The safety rule must also hold for what earlier steps found. */
-function awaitsSecondPlan({ plan, steps }: RunState, { name }: NamedRepair): boolean {
+/** Returns the state of the repair's step with `isPlannedAgain`, unless that step is done. Until then, the repair chooses again. */
+function findSecondPlan({ plan, steps }: RunState, repair: NamedRepair | undefined): StepState | undefined {
   const at = plan.steps.findIndex(
-    (step) => step.kind === 'script' && step.isPlannedAgain && step.repair?.name === name,
+    (step) => step.kind === 'script' && step.isPlannedAgain && step.repair?.name === repair?.name,
   );
-  return steps[at]?.hosts.every(({ attempt }) => attempt === 0) ?? false;
+  return steps[at]?.status === 'ok' ? undefined : steps[at];
 }
+
+/** A repair with its choice. `skippedStep` is the ID of a step that must no longer run on any host. */
+type RepairToPreview = Omit<ChosenRepair, 'refusal'> & { skippedStep?: string };
 
 function nothingToRepair(module: Module, results: readonly CheckResult[]): RefusedError {
   const failing = results.filter(({ answer }) => !isPassing(answer));
@@ -35,7 +38,7 @@ function nothingToRepair(module: Module, results: readonly CheckResult[]): Refus
  * Returns the repair for the target that was typed, or else the first repair that a check names. A run that has begun stays with
  * its repair. Throws RefusedError if there is no repair, or if its safety rule forbids it.
  */
-export async function chooseRepair({ context, state, signal }: ReadJob): Promise<Omit<ChosenRepair, 'refusal'>> {
+export async function chooseRepair({ context, state, signal }: ReadJob): Promise<RepairToPreview> {
   const { plan } = state;
   const begun = hasTouched(state) ? state.preview?.repair : undefined;
   const first = plan.steps.findIndex(
@@ -44,9 +47,9 @@ export async function chooseRepair({ context, state, signal }: ReadJob): Promise
   // Once the repair has made its first change, its `refuse` function is no longer called. That function would mistake
   // the repair's own work for a reason to refuse. For the same reason, the repair keeps its choice.
   const firstStep = state.steps[first];
-  if (begun !== undefined && firstStep?.status === 'ok' && !awaitsSecondPlan(state, begun)) {
-    return { ...begun, choice: state.preview?.chosen?.[firstStep.id] ?? {} };
-  }
+  const choice = state.preview?.chosen?.[firstStep?.id ?? ''] ?? {};
+  const secondPlan = findSecondPlan(state, begun);
+  if (begun !== undefined && firstStep?.status === 'ok' && secondPlan === undefined) return { ...begun, choice };
 
   const deployed = getModule(context, plan.module);
   const management = await readManagement(context.store, deployed.name);
@@ -59,6 +62,8 @@ export async function chooseRepair({ context, state, signal }: ReadJob): Promise
   const found = module.chooseRepair?.(context.inventory, reports, begun ?? plan.repairTarget ?? '');
   if (found === undefined) throw nothingToRepair(module, results);
   const { refusal, ...repair } = found;
-  if (refusal !== undefined) throw new RefusedError(refusal.reason, { code, fix: refusal.fix });
-  return repair;
+  if (refusal === undefined) return repair;
+  // The step has been cut off, and the refusal may be about that step's own work. The later steps then finish the repair.
+  if (secondPlan?.hosts.some(({ attempt }) => attempt > 0)) return { ...repair, choice, skippedStep: secondPlan.id };
+  throw new RefusedError(refusal.reason, { code, fix: refusal.fix });
 }

@@ -16,7 +16,7 @@ export interface Repair<R extends string, State> {
   refuse: (state: State, target: string) => Refusal | undefined;
   /**
    * Chooses the hosts and inputs of the repair's steps. It is only called if `refuse` allows the repair, and the choice is final
-   * once the first change step is done. By default, a repair that takes a host only runs on that host.
+   * once the first change step and any step with `isPlannedAgain` are done. By default, a repair that takes a host only runs on that host.
    */
   choose?: (state: State, target: string) => Choice;
   /**
