@@ -29,10 +29,10 @@ function install(call: Call): ScriptResult {
   ]);
 }
 
-/** While no node runs, the seed bootstraps the cluster. On all others there is nothing to do. */
+/** Only the node that the worker has chosen bootstraps the cluster. */
 function bootstrap(call: Call): ScriptResult {
-  const seed = textInput(call, 'SEED');
-  if (call.host.name !== seed || listNodes(call, JOIN).length > 0) return { lines: [], exitCode: 0 };
+  if (call.host.name !== textInput(call, 'FIRST_NODE') || listNodes(call, JOIN).length > 0)
+    return { lines: [], exitCode: 0 };
   return deployment(call, [
     {
       text: 'starting MariaDB',
@@ -79,6 +79,7 @@ function statusServer(call: Call): ScriptResult {
     return facts([
       ['mariadb', 'stopped'],
       ['mariadb.position', position],
+      ['mariadb.last-write', host.deployed.has(JOIN) ? `${UUID}:${host.lastWrite ?? LAST_WRITE}` : 'none'],
       ['mariadb.safe-to-bootstrap', 0],
       start,
       disk,
@@ -96,12 +97,14 @@ function statusServer(call: Call): ScriptResult {
     ['mariadb.wsrep_ready', hasMajority ? 'ON' : 'OFF'],
     ['mariadb.wsrep_connected', 'ON'],
     ['mariadb.wsrep_local_state', 4],
+    ['mariadb.wsrep_local_index', members.indexOf(host)],
     ['mariadb.queue', 0],
     ['mariadb.wsrep_local_cert_failures', 0],
     ['mariadb.wsrep_replicated', 120],
     ['mariadb.wsrep_replicated_bytes', 40_000],
     ['mariadb.wsrep_received_bytes', 80_000],
     ['mariadb.wsrep_last_committed', LAST_WRITE],
+    ...(hasMajority ? [] : [['mariadb.last-write', `${UUID}:${LAST_WRITE}`] as const]),
     ['mariadb.threads_connected', 12],
     ['mariadb.max_connections', 500],
     ['mariadb.uptime', 3600],
@@ -156,8 +159,16 @@ const NODE_CHANGE = 'node mariadb.service';
 const POSITION = `its last write is ${LAST_WRITE}`;
 
 function repairBootstrap(call: Call): ScriptResult {
-  const result = repairStep(call, `${NODE_CHANGE} starts the cluster with the newest data; ${POSITION}`, true);
-  return { ...result, lines: [`::fact rank -${LAST_WRITE}`, ...result.lines] };
+  if (call.host.name !== textInput(call, 'FIRST_NODE')) return { lines: [], exitCode: 0 };
+  if (call.host.isStuck && !isChecking(call)) {
+    return { lines: ['::fact reason mariadb.service did not start the cluster.'], exitCode: 1 };
+  }
+  const [, lastWrite] = textInput(call, 'FIRST_POSITION').split(':');
+  return repairStep(
+    call,
+    `${NODE_CHANGE} starts the cluster with the newest data; its last write is ${lastWrite}`,
+    true,
+  );
 }
 
 function testServer(call: Call): ScriptResult {

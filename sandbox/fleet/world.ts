@@ -27,6 +27,8 @@ export interface SimulatedHost {
   lacksWal?: boolean;
   /** The name of a replication slot that only its PostgreSQL has. */
   ownSlot?: string;
+  /** The number of the last write of its stopped MariaDB, if that is not the usual number. */
+  lastWrite?: number;
   containers?: Container[];
   /** It belongs to a running fleet: what is `deployed` was started by someone else, with their settings. */
   inherited?: { adoptedPorts: Set<number>; isRepaired: boolean };

@@ -98,4 +98,24 @@ describe('repair, from Slack', () => {
     await setup.decide('operator', run, 'resume');
     expect(describeOutcome(await setup.when(run, isOver))).toMatch(HEALTHY);
   });
+
+  it('compares the nodes of MariaDB again when it resumes after the first node has failed to start', async () => {
+    const listFirst = ({ preview }: RunState) =>
+      preview?.changes.filter(({ step }) => step === 'bootstrap').map(({ host }) => host);
+    // A destructive repair needs two approvers.
+    const approveTwice = async (run: RunState) =>
+      setup.when(await setup.decide('approver2', await approve(run), 'approve'), hasStopped);
+    expect(describeOutcome(await approve(await request('deploy mariadb')))).toMatch(/^ok/);
+    for (const name of ['maria-01', 'maria-02', 'maria-03']) getHost(name).isKilled = true;
+    getHost('maria-01').isStuck = true;
+    const run = await request('repair mariadb');
+    expect(listFirst(run)).toEqual(['maria-01']);
+    expect(describeOutcome(await approveTwice(run))).toMatch(/^paused: .*did not start the cluster/);
+    // Somebody has started the cluster on another node meanwhile, and it has gone down again.
+    getHost('maria-02').lastWrite = 5000;
+    await setup.decide('operator', run, 'resume');
+    const resumed = await setup.when(run, ({ status }) => status === 'waiting-approval');
+    expect(listFirst(resumed)).toEqual(['maria-02']);
+    expect(describeOutcome(await approveTwice(resumed))).toMatch(/^ok/);
+  });
 });

@@ -8,7 +8,8 @@ import { inventory } from '../commands/fakes.ts';
 import { ALL_PLANS } from './all-plans.ts';
 import { Origins } from './evaluation/origins.ts';
 import { allScripts } from './evaluation/scripts.ts';
-import { buildInventory, withFaults } from './redis/cluster.ts';
+import { stopped } from './mariadb/cluster.ts';
+import { withFaults } from './redis/cluster.ts';
 import { NODES, stop } from './redis/outages.ts';
 
 /** Set by bash, /etc/os-release, sshd or the unit of a step. */
@@ -16,6 +17,7 @@ const ENVIRONMENT = /^(BASH_REMATCH|REPLY|EPOCHREALTIME|HOSTNAME|UID|ID|PATH|HOM
 
 /** For each repair whose choice has inputs, reports with which its module allows it. */
 const REPAIRABLE: Record<string, HostReport[]> = {
+  'mariadb/repair-bootstrap.sh': stopped('7', '7', '7'),
   'redis/rebuild-server.sh': withFaults(stop('redis-02'), ['redis-02', { 'redis.error': 'AOF loading aborted' }]),
   'redis/repair-start.sh': withFaults(...NODES.map((host) => stop(host))),
 };
@@ -24,7 +26,7 @@ const REPAIRABLE: Record<string, HostReport[]> = {
 function listChosenInputs({ script, choice }: Pick<ScriptStep, 'script' | 'choice'>): Inputs | undefined {
   const module = MODULES.find(({ name }) => script.startsWith(`${name}/`));
   const reports = REPAIRABLE[script];
-  if (reports !== undefined) return module?.chooseRepair?.(buildInventory(), reports, '')?.choice?.inputs;
+  if (reports !== undefined) return module?.chooseRepair?.(inventory, reports, '')?.choice?.inputs;
   const chosen = choice === undefined ? undefined : module?.choose?.(inventory, [], choice);
   return chosen !== undefined && 'inputs' in chosen ? chosen.inputs : undefined;
 }

@@ -5,6 +5,7 @@ import { attempt, cause, fail, warn, type Finding, type Findings } from '../shar
 import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Node } from './cluster.ts';
+import { isInSync } from './outage.ts';
 import { REPLICATED_CHECK } from './replicated-check.ts';
 import { STARTUP_CHECKS } from './startup-checks.ts';
 import { CONNECTIONS_CHECK, testStalled, testWritable, WRITABLE } from './write-checks.ts';
@@ -156,8 +157,8 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     failure: 'A MariaDB node is out of sync',
     criterion: 'wsrep_local_state is 4 (Synced) on all nodes',
     gates: ['failover', 'restart'],
-    test: ({ host, facts: { wsrep_local_state: state } }) =>
-      state !== '4' && fail(`${host.name} ${STATES[state] ?? `has wsrep_local_state ${state}`}`),
+    test: ({ host, known, facts: { wsrep_local_state: state } }) =>
+      !isInSync(known) && fail(`${host.name} ${STATES[state] ?? `has wsrep_local_state ${state}`}`),
     passText: `All ${SERVER_COUNT} nodes are in sync`,
   }),
   eachNode('nodes', {

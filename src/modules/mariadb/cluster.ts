@@ -7,7 +7,7 @@ import type { Site } from '../shared/roles.ts';
 import { objectName } from '../shared/unreplicated.ts';
 import { explainStartError, isFull, noFreeConnection } from './errors.ts';
 
-/** status-server.sh lists 12 tables for each engine, so a longer list is malformed. */
+/** status.py lists 12 tables for each engine, so a longer list is malformed. */
 const TABLES_MAX = 100;
 
 const MARIADB = {
@@ -23,6 +23,8 @@ const MARIADB = {
     wsrep_cluster_name: text,
     wsrep_incoming_addresses: text,
     wsrep_local_state: text,
+    /** The node's place in the cluster's current view. Not a number: without quorum it may be 2^64 - 1. */
+    wsrep_local_index: text,
     wsrep_on: text,
     wsrep_ready: text,
     wsrep_connected: text,
@@ -69,6 +71,8 @@ const STARTUP = {
     'mariadb.bootstrap-setting': text,
     /** Of a stopped node: `<cluster's id>:<last write>`, `none`, or a word for why it is unknown. */
     'mariadb.position': text.optional(),
+    /** Of a node without quorum, also while it runs or starts: `<cluster's id>:<last write>`, `none` or `unknown`. */
+    'mariadb.last-write': text.optional(),
     'mariadb.safe-to-bootstrap': text.optional(),
     'mariadb.error': text.optional(),
     /** Of a node without quorum: the ID of the cluster that its data is from. */

@@ -9,7 +9,7 @@ import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../sh
 import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
-import { withDanger } from './outage.ts';
+import { chooseForDeploy, chooseForFailover, withDanger } from './outage.ts';
 import { REPAIRS } from './repairs.ts';
 
 const PORT = 3306;
@@ -67,6 +67,7 @@ export const mariadb = defineCluster({
   traces: ['3306', ...MARIADB.units, DATA],
   adoption: { ports: { servers: ['3306'] }, canFailOver: true },
   repairs: REPAIRS,
+  choices: { deploy: chooseForDeploy, failover: chooseForFailover },
   backups: listBackupSources,
 
   // If no node runs, the only one that may bootstraps the cluster. The others then join, or restart with a new configuration.
@@ -86,6 +87,7 @@ export const mariadb = defineCluster({
       title: 'Start the first node',
       effect: 'MariaDB starts on one node',
       script: 'bootstrap-server.sh',
+      choice: 'deploy',
       on: servers,
       timeoutSeconds: 300,
     },
@@ -114,6 +116,7 @@ export const mariadb = defineCluster({
       title: 'Create the application database and user',
       risk: 'safe',
       script: 'deploy-cluster.sh',
+      choice: 'deploy',
       on: [servers[0]],
       timeoutSeconds: 120,
     },
@@ -131,6 +134,7 @@ export const mariadb = defineCluster({
   ],
 
   node: {
+    choice: 'failover',
     endpoints: ({ servers }) => withAddresses(servers, PORT),
     // A node that is stopped cleanly leaves at once. A killed one is dropped after 2 s, or Galera's default of 5 s if adopted.
     outageSeconds: { failover: 3, drill: 10 },

@@ -1,5 +1,7 @@
 import { listNames } from '../../core/text.ts';
-import type { Cluster, Startup } from './cluster.ts';
+import type { Refusal } from '../contract/module.ts';
+import type { Choice } from '../contract/plan.ts';
+import type { Cluster, Node, Startup } from './cluster.ts';
 
 /** "maria-01 and maria-02". */
 export const nameNodes = (nodes: readonly Pick<Startup, 'host'>[]): string =>
@@ -8,12 +10,18 @@ export const nameNodes = (nodes: readonly Pick<Startup, 'host'>[]): string =>
 /** Whether the node is part of a primary component. */
 export const hasQuorum = ({ known }: Startup): boolean => known['mariadb.wsrep_cluster_status'] === 'Primary';
 
+/** True if a node has the state "Synced". */
+export const isInSync = ({ wsrep_local_state: state }: Node['known']): boolean => state === '4';
+
 /** False only for a node that is known never to have been in a cluster. */
 export const mayHaveData = ({ known }: Startup): boolean => known['mariadb.position'] !== 'none';
 
-/** The cluster's ID and the number of the last write of a stopped node, as far as they are known. */
-export function readPosition({ known }: Startup): { uuid: string | undefined; seqno: number | undefined } {
-  const [, uuid, seqno] = /^([0-9a-f-]{36}):(-?\d{1,15})$/.exec(known['mariadb.position'] ?? '') ?? [];
+/** Returns the cluster's ID and the number of a node's last write, as far as they are known. By default, the node must be stopped. */
+export function readPosition(
+  { known }: Startup,
+  position = known['mariadb.position'],
+): { uuid: string | undefined; seqno: number | undefined } {
+  const [, uuid, seqno] = /^([0-9a-f-]{36}):(-?\d{1,15})$/.exec(position ?? '') ?? [];
   return { uuid: uuid ?? known['mariadb.uuid'], seqno: seqno === undefined ? undefined : Number(seqno) };
 }
 
@@ -46,6 +54,39 @@ export function findFirstNode({ startups }: Cluster): Startup | undefined {
   const { seqno: last = -Infinity } = readPosition(only);
   const isCovered = (node: Startup) => !mayHaveData(node) || (readPosition(node).seqno ?? Infinity) <= last;
   return startups.every((node) => node === only || isCovered(node)) ? only : undefined;
+}
+
+/** Tells the steps of a deploy which node bootstraps the cluster. FIRST_NODE is empty if the cluster is running. */
+export const chooseForDeploy = (cluster: Cluster): Choice => ({
+  inputs: { FIRST_NODE: findFirstNode(cluster)?.host.name ?? '' },
+});
+
+/** True if the node starts a new cluster whenever it starts, or has not reported its settings. */
+const mayBootstrap = ({ known }: Startup): boolean => known['mariadb.bootstrap-setting'] !== 'none';
+
+/**
+ * Returns the node with the newest data, on which a repair starts the cluster. The result is undefined while the last write of
+ * any node is unknown. Of nodes with the same data, a node that always bootstraps comes first, because it could not join another.
+ */
+export function findNewestNode({ startups }: Cluster): Startup | undefined {
+  const withData = startups.filter(({ known }) => known['mariadb.last-write'] !== 'none');
+  const lastWrite = (node: Startup) => readPosition(node, node.known['mariadb.last-write'] ?? '').seqno ?? Number.NaN;
+  if (withData.map(lastWrite).some(Number.isNaN)) return undefined;
+  return withData.sort((a, b) => lastWrite(b) - lastWrite(a) || Number(mayBootstrap(b)) - Number(mayBootstrap(a)))[0];
+}
+
+/**
+ * Chooses the node that a failover or drill takes out. That is the node with the lowest index, among those that would rejoin after
+ * a restart. Galera gives out new indexes whenever a node joins, so repeated failovers test different nodes.
+ */
+export function chooseForFailover({ nodes, startups }: Cluster): Choice | Refusal {
+  const index = ({ known }: Node) => Number(known.wsrep_local_index);
+  const running = nodes.filter((node) => index(node) >= 0).sort((a, b) => index(a) - index(b));
+  const rejoins = ({ host }: Node) => startups.some((node) => node.host === host && !mayBootstrap(node));
+  // If no node would rejoin, the chosen host refuses, and names the setting that has to be removed.
+  const node = running.find(rejoins) ?? running[0];
+  if (node !== undefined) return { hosts: [node.host.name] };
+  return { reason: 'MariaDB is not responding on any node.', fix: 'Type `status mariadb` to see all checks.' };
 }
 
 /** Marks the nodes of a cluster that was stopped cleanly: started as usual, none of them bootstraps it. */

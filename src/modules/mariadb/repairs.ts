@@ -1,10 +1,20 @@
 import type { Host } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
+import type { Choice } from '../contract/plan.ts';
 import { refuseUnwritable } from '../shared/disk.ts';
 import type { Repair } from '../shared/repairs.ts';
 import type { ScriptTask } from '../shared/steps.ts';
 import type { Cluster, Startup } from './cluster.ts';
-import { areMixed, findDoubt, hasQuorum, mayHaveData, nameNodes, readPosition } from './outage.ts';
+import {
+  areMixed,
+  findDoubt,
+  findNewestNode,
+  hasQuorum,
+  isInSync,
+  mayHaveData,
+  nameNodes,
+  readPosition,
+} from './outage.ts';
 
 const SEE_STATUS = 'Type `status mariadb` to see what is wrong.';
 const SEE_ADOPTED = 'See "Adopted" in the README of mariadb.';
@@ -49,6 +59,12 @@ function refuseBootstrap({ startups: nodes, disks }: Cluster): Refusal | undefin
   };
 }
 
+/** The choice is empty until the step that stops the nodes has found all of their last writes. The run is then planned again. */
+function chooseBootstrap(cluster: Cluster): Choice {
+  const first = findNewestNode(cluster);
+  return { inputs: { FIRST_NODE: first?.host.name ?? '', FIRST_POSITION: first?.known['mariadb.last-write'] ?? '' } };
+}
+
 function listBootstrapTasks(on: readonly Host[]): ScriptTask[] {
   const task = { on, risk: 'destructive', timeoutSeconds: 1800 } as const;
   const effect = 'All nodes continue from the newest data';
@@ -78,10 +94,8 @@ function refuseRebuild({ nodes, startups, disks }: Cluster, target: string): Ref
   const views = new Set(
     others.map(({ known }) => `${known.wsrep_cluster_state_uuid} ${known.wsrep_incoming_addresses}`),
   );
-  const areSynced = others.every(
-    ({ known }) => known.wsrep_cluster_status === 'Primary' && known.wsrep_local_state === '4',
-  );
-  if (!areSynced || views.size > 1) {
+  const areInSync = others.every(({ known }) => isInSync(known) && known.wsrep_cluster_status === 'Primary');
+  if (!areInSync || views.size > 1) {
     return { reason: `A new copy needs ${nameNodes(others)} in sync with each other.`, fix: 'Fix that first.' };
   }
   const { uuid, seqno = -1 } = readPosition(node);
@@ -95,7 +109,12 @@ function refuseRebuild({ nodes, startups, disks }: Cluster, target: string): Ref
 }
 
 export const REPAIRS: Repair<'servers', Cluster>[] = [
-  { name: 'bootstrap', refuse: refuseBootstrap, tasks: ({ servers }) => listBootstrapTasks(servers) },
+  {
+    name: 'bootstrap',
+    refuse: refuseBootstrap,
+    choose: chooseBootstrap,
+    tasks: ({ servers }) => listBootstrapTasks(servers),
+  },
   {
     name: 'rebuild',
     takes: 'host',

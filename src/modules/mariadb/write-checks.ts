@@ -3,9 +3,9 @@ import { findUnwritable, type DiskReport } from '../shared/disk.ts';
 import { attempt, cause, warn, type Findings } from '../shared/findings.ts';
 import type { Cluster, Node } from './cluster.ts';
 import { isFull } from './errors.ts';
-import { nameNodes } from './outage.ts';
+import { isInSync, nameNodes } from './outage.ts';
 
-/** status-server.sh reports who holds the connections from the same share. */
+/** Keep this equal to the threshold in status.py, from which on a node reports who holds its connections. */
 const CONNECTIONS_PERCENT_WARN = 80;
 
 /** Flow control that lasts this share of the time lets next to no write through. */
@@ -33,7 +33,7 @@ export function testWritable(nodes: readonly Node[]): Findings {
 
 /** An outage if a node has applied nothing for seconds, and keeps the others waiting. */
 export function testStalled({ host: { name }, known }: Node, disks: readonly DiskReport[]): Findings {
-  const isStuck = known['caught-up'] === false && known.wsrep_local_state === '4';
+  const isStuck = known['caught-up'] === false && isInSync(known);
   if (!isStuck || (known['paused-percent'] ?? 0) < STALLED_PERCENT) return [];
   const [unwritable] = disks.filter(({ host }) => host.name === name).map(findUnwritable);
   if (unwritable !== undefined) {

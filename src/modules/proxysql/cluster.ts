@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
+import type { Refusal } from '../contract/module.ts';
+import type { Choice } from '../contract/plan.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, quote, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, type Finding } from '../shared/findings.ts';
@@ -116,5 +118,15 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
     nodes: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
     targets: isAgreed || isSpread ? writers : [],
     balancerAddress: platform.loadBalancers.mariadb.address,
+  };
+}
+
+/** Chooses the node that a failover or drill takes out, which is the one writer of both proxies. */
+export function chooseWriter({ targets: [writer = '', ...others], nodes }: Cluster): Choice | Refusal {
+  const host = nodes.get(writer);
+  if (host !== undefined && others.length === 0) return { hosts: [host] };
+  return {
+    reason: "The proxies don't route to the same node, so there can be no failover.",
+    fix: 'Type `status proxysql` to see all checks.',
   };
 }

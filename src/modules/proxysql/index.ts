@@ -5,7 +5,7 @@ import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
-import { readCluster } from './cluster.ts';
+import { chooseWriter, readCluster } from './cluster.ts';
 
 const PORT = 3306;
 
@@ -52,6 +52,7 @@ export const proxysql = defineCluster({
   status: ({ proxies }) => [{ script: 'status-proxy.sh', on: proxies, timeoutSeconds: 60 }],
   checks: CHECKS,
   read: readCluster,
+  choices: { failover: chooseWriter },
   service: {
     facts: [
       { label: 'Proxies', check: 'entry', counts: 'working' },
@@ -100,6 +101,7 @@ export const proxysql = defineCluster({
   ],
 
   node: {
+    choice: 'failover',
     endpoints: ({ proxies }) => withAddresses(proxies, PORT),
     outageSeconds: { failover: 5, drill: 10 },
     titles: {

@@ -20,7 +20,7 @@ export function buildInventory(change?: HostChange): Inventory {
 
 /** The answers of a healthy cluster, recorded from three hosts with MariaDB 11.8.9 and Galera 26.4.23. */
 export function healthy(): HostReport[] {
-  return Object.keys(SERVERS).map((host): HostReport => ({
+  return Object.keys(SERVERS).map((host, index): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -36,6 +36,7 @@ export function healthy(): HostReport[] {
       'mariadb.wsrep_ready': 'ON',
       'mariadb.wsrep_connected': 'ON',
       'mariadb.wsrep_local_state': '4',
+      'mariadb.wsrep_local_index': String(index),
       'mariadb.queue': '0',
       'mariadb.wsrep_local_cert_failures': '0',
       'mariadb.wsrep_replicated': '412',
@@ -50,7 +51,6 @@ export function healthy(): HostReport[] {
       'mariadb.binlog_format': 'ROW',
       'mariadb.innodb_autoinc_lock_mode': '2',
       'mariadb.version': '11.8.9-MariaDB-0+deb13u1',
-      'mariadb.datadir': '/opt/keybuzz/mariadb/data/',
       'mariadb.gcache-bytes': '1073741824',
       'mariadb.uptime': '3600',
       'mariadb.threads_connected': '4',
@@ -89,6 +89,7 @@ export function stopped(...positions: string[]): HostReport[] {
       facts: {
         mariadb: 'stopped',
         'mariadb.position': position,
+        'mariadb.last-write': position.includes(':') || position === 'none' ? position : 'unknown',
         'mariadb.safe-to-bootstrap': text.endsWith('*') ? '1' : '0',
         'mariadb.bootstrap-setting': 'none',
         'disk.used': '28',

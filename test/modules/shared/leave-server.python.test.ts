@@ -11,7 +11,15 @@ describeWithPython()('the reboot of a node in a container', () => {
       galera_settings() { echo ${command}; }
       node_serves() { false; }
       main`;
-    const inputs = { MODULE: 'mariadb', HOST: 'maria-01', NODE: 'maria-01', DATABASE: 'shop', RESTARTED_SERVICE: '' };
+    const inputs = {
+      MODULE: 'mariadb',
+      HOST: 'maria-01',
+      NODE: 'maria-01',
+      DATABASE: 'shop',
+      RESTARTED_SERVICE: '',
+      ADDRESS: '10.0.0.170',
+      SERVER_ADDRESSES: ['10.0.0.170'],
+    };
     return runShell(body, { mode: 'check', module: 'mariadb', needs: listNeeds('mariadb/leave-server.sh'), inputs });
   }
 

@@ -51,11 +51,7 @@ describe("an ordinary user's process", () => {
     find_cgroup() { if [[ $1 == 9000001 ]]; then CGROUP=login; else CGROUP=/system.slice/redis.service; fi; }
     pgrep() { echo 9000001; }
     docker_runs() { false; }`;
-  const run = (body: string) =>
-    runShell(`${host}\n${body}`, {
-      needs: ['lib.sh', 'services.sh', 'mariadb/mariadb.sh'],
-      inputs: { DATABASE: 'shop' },
-    });
+  const run = (body: string) => runShell(`${host}\n${body}`, { needs: ['lib.sh', 'services.sh'] });
 
   it('is not the service of its port, whatever it is named', async () => {
     expect((await run('list_listeners 6379')).output).toBe('redis 9000002\n');
@@ -65,8 +61,8 @@ describe("an ordinary user's process", () => {
     expect((await run('require_port 6379 redis.service')).facts.reason).toContain('(PID 9000001)');
   });
 
-  it('is not taken for a copy of MariaDB', async () => {
-    expect((await run('is_copying || echo no')).output).toBe('no\n');
+  it('does not count as a running program', async () => {
+    expect((await run('process_runs --exact debian-start || echo no')).output).toBe('no\n');
   });
 });
 
@@ -108,5 +104,36 @@ describe('a server that was started by hand', () => {
       grep() { command grep "$1" "$2" <<<$'Uid:\t${uid}\t0'; }
       if listens 5432; then echo listens; else echo is ignored; fi`;
     expect((await runShell(body, { needs: ['lib.sh', 'preflight.sh'] })).output).toBe(`${expected}\n`);
+  });
+});
+
+describe('a container that bootstraps a cluster', () => {
+  const run = (inspected: string, body: string) =>
+    runShell(
+      `RUNTIME=docker SERVICE=db CONTAINER=db
+       inspect_container() { [[ $2 == *Args* ]] && echo '${inspected}'; }
+       control_service() { echo touched; }
+       service_paths() { :; }
+       service_run() { echo --wsrep_cluster_address=gcomm://; }
+       ${body}`,
+      { needs: ['lib.sh', 'preflight.sh', 'services.sh'] },
+    );
+  const JOIN = '[--wsrep-cluster-address=gcomm://10.0.0.1]';
+
+  it.each([
+    [`${JOIN} --wsrep_new_cluster`, '--wsrep-new-cluster'],
+    [`[MARIADB_GALERA_CLUSTER_BOOTSTRAP=yes] ${JOIN}`, 'MARIADB_GALERA_CLUSTER_BOOTSTRAP'],
+    [`[MARIADB_GALERA_FORCE_SAFETOBOOTSTRAP=true] ${JOIN}`, 'MARIADB_GALERA_FORCE_SAFETOBOOTSTRAP'],
+    ['[--wsrep-cluster-address="gcomm://"]', 'an empty gcomm://'],
+    ['mariadb:10.11', 'an empty gcomm://'],
+    [`[MARIADB_GALERA_CLUSTER_BOOTSTRAP=no] ${JOIN}`, 'none'],
+    ['prom/mysqld-exporter', 'none'],
+  ])('is recognized: %s has %s', async (inspected, setting) => {
+    expect((await run(inspected, 'bootstrap_setting')).output).toBe(setting);
+  });
+
+  it.each(['keep_stopped', 'service_restart', 'start_if_stopped'])('refuses %s', async (action) => {
+    const { exitCode, output } = await run('--wsrep-new-cluster', action);
+    expect([exitCode, output]).toEqual([69, expect.stringMatching(/^::fact reason db starts with --wsrep-new/)]);
   });
 });

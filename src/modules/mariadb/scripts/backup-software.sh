@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh source.sh backup/transfer.sh
+# needs: lib.sh system.sh services.sh mariadb.sh accounts.py backup/transfer.sh
 #
 # Purpose: give the backup host the software to run a copy of this MariaDB. Nothing restarts.
 # Secrets: BACKUP_PASSWORD TRANSFER_PASSWORD
@@ -10,7 +10,7 @@ main() {
   if ! find_listener "$MARIADB_PORT" || ! program=$(in_service sh -c 'command -v mariadbd'); then
     refuse "MariaDB is not running on $HOST." "Start it, or add $SOURCE to backup.exclude in platform.yaml."
   fi
-  version=$(in_service mariadbd --version | parse_version)
+  version=$(in_service mariadbd --version | sed -nE '1s/.* Ver ([0-9]{1,3}\.[0-9]{1,3})\..*/\1/p')
   if [[ $version != @(10.11|1[1-9].*) ]]; then
     refuse "KeyBuzz backs up MariaDB from 10.11 on, and $HOST has ${version:-another version}." "Add $SOURCE to backup.exclude in platform.yaml."
   fi
@@ -20,7 +20,7 @@ main() {
   if [[ $program != /*/mariadbd || $plugins != /?* || $charsets != /?*/charsets/ ]]; then
     refuse "MariaDB on $HOST did not report where it is installed." "See mariadbd --verbose --help there."
   fi
-  if [[ $HOST == "$SEED" ]]; then DIFF_LINES_MAX=0 ensure_file "$HASH_FILE" 0600 root:root mariadb_hash BACKUP_PASSWORD; fi
+  if [[ $HOST == "$SEED" ]]; then DIFF_LINES_MAX=0 ensure_file "$HASH_FILE" 0600 root:root run_python accounts.print_hash BACKUP_PASSWORD; fi
   ensure_software "mariadb-$version" "$program" "$plugins" "${charsets%/charsets/}"
 }
 

@@ -1,24 +1,13 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh services.sh mariadb.sh accounts.sh
+# needs: lib.sh mariadb.sh accounts.py
 #
-# Purpose: create the applications' database and user; Galera replicates them.
+# Purpose: create the applications' database and user. Galera replicates them.
+# Inputs: FIRST_NODE (the host that the worker has chosen to bootstrap the cluster, or nothing).
 # Secrets: APP_PASSWORD
 # Changes: a database and a user, if they are missing or differ.
 
 main() {
-  if ! root_answers; then
-    # A node that joins a running cluster gets its database from there.
-    find_running
-    if [[ -z $RUNNING && ! -d $MARIADB_DATA/$DATABASE ]]; then change database "$DATABASE" "predicted"; fi
-    change account "$DATABASE" "predicted"
-    return 0
-  fi
-  as_root "select count(*) from information_schema.schemata where schema_name = '$DATABASE'"
-  if [[ $ROWS == 0 ]]; then
-    change database "$DATABASE" "utf8mb4"
-    if applying; then as_root "create database \`$DATABASE\` character set utf8mb4 collate utf8mb4_unicode_ci"; fi
-  fi
-  ensure_mariadb_account "$DATABASE" "$NETWORK" APP_PASSWORD "$DATABASE"
+  run_python accounts.ensure_application "$NETWORK" "$FIRST_NODE"
 }
 
 main "$@" </dev/null

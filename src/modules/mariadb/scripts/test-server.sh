@@ -1,14 +1,12 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh services.sh mariadb.sh test-row.sh
+# needs: lib.sh mariadb.sh round_trip.py
 #
 # Purpose: write a row on this host, read it on every node, and clean up.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
-# Changes: those of test-row.sh.
+# Changes: creates and drops the table keybuzz_probe_<host> in the applications' database.
 
 main() {
-  find_mariadb
-  TEST_FIX="See status mariadb." test_row
-  check probe pass "$HOST" "Wrote a row on $HOST, read it on all ${#SERVER_ADDRESSES[@]} nodes, deleted it"
+  run_python round_trip.test mariadb
 }
 
 main "$@" </dev/null

@@ -46,11 +46,6 @@ admin_answers() { ask_admin <<<'select 1' >/dev/null; }
 # listens_on_interface: ProxySQL applies a change of its interface only after a restart.
 listens_on_interface() { [[ -n $(ss -Hltn "src $ADDRESS:$MARIADB_PORT") ]]; }
 
-routes_to_node() {
-  local writer
-  writer=$(writer_behind "$ADDRESS" "$MARIADB_PORT") && [[ " ${SERVER_ADDRESSES[*]} " == *" $writer "* ]]
-}
-
 deploy_sections() {
   local section
   if ! applying && ! listens "$ADMIN_PORT"; then
@@ -78,7 +73,7 @@ main() {
   deploy_sections
   if unit_is "$PROXYSQL_UNIT" active && ! listens_on_interface; then ensure_service "$PROXYSQL_UNIT" restart; fi
   progress 3/3 "testing the connection to MariaDB"
-  if applying && ! wait_for 30 routes_to_node; then
+  if applying && ! wait_for 30 run_python proxy.routes_to_node "$ADDRESS"; then
     fail "ProxySQL on this host can't reach MariaDB after 30 s." "See backends in status proxysql, and status mariadb."
   fi
 }

@@ -5,8 +5,6 @@
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: ProxySQL is killed; a drop-in in /run keeps systemd from restarting it until recover-proxy.sh removes it.
 
-other_serves() { writer_behind "$1" "$MARIADB_PORT" >/dev/null; }
-
 main() {
   local start other=${PROXY_ADDRESSES[0]}
   if [[ $ADDRESS != "${PROXY_ADDRESSES[-1]}" ]]; then return 0; fi
@@ -16,7 +14,7 @@ main() {
   keep_stopped
   read -r start _ </proc/uptime
   service_kill "$MARIADB_PORT"
-  if ! wait_for 10 other_serves "$other"; then
+  if ! wait_for 10 run_python proxy.routes_to_node "$other"; then
     fail "The other proxy ($other) can't reach MariaDB." "See entry in status proxysql."
   fi
   check other-serves pass "$(seconds_since "$start")s" "The other proxy ($other) took over"

@@ -1,9 +1,17 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
-# Purpose: a node's packages, configuration and data directory.
+# needs: system.sh preflight.sh services.sh mariadb.sh deploy.py
+#
+# Purpose: a deployed node's packages, configuration and data directory.
 # Changes: see each function.
 
-# A running node accepts these without a restart. In seconds, written as Galera prints them; README.md has the reasons.
+MARIADB_HOME=/opt/keybuzz/mariadb
+MARIADB_DATA=$MARIADB_HOME/data
+# MariaDB reads this file after the package's own files, so our settings override theirs.
+MARIADB_FILE=/etc/mysql/mariadb.conf.d/90-keybuzz.cnf
+# Galera uses these ports for replication, for incremental copies (IST) and for full copies (SST).
+GALERA_PORTS=(4567 4568 4444)
+# A running node accepts these timeouts without a restart. They are written as Galera prints them. README.md has the reasons.
 GALERA_TIMEOUTS=(evs.keepalive_period=PT0.5S evs.join_retrans_period=PT0.1S evs.suspect_timeout=PT2S)
 
 mariadb_config() {
@@ -87,13 +95,12 @@ server_preflight() {
   require_host "$ADDRESS"
   require_allowlist_support
   require_unit "$MARIADB_UNIT"
-  for port in "$MARIADB_PORT" "$GALERA_PORT" "$IST_PORT" "$SST_PORT"; do require_port "$port" "$MARIADB_UNIT"; done
+  for port in "$MARIADB_PORT" "${GALERA_PORTS[@]}"; do require_port "$port" "$MARIADB_UNIT"; done
   require_space "$MARIADB_DATA" 2048
   require_mount "$MARIADB_DATA"
-  if is_restoring "$MARIADB_DATA"; then refuse "A restore is unfinished on $HOST." "Resume it, or restore again with --at."; fi
+  run_python deploy.require_own_data
   if is_our_mariadb; then
     require_same_cluster
-    require_same_database
     return 0
   fi
   if listens "$MARIADB_PORT"; then
@@ -132,17 +139,4 @@ mariadb_files() {
   ensure_file "$MARIADB_FILE" 0644 root:root mariadb_config
   ensure_dir "$MARIADB_HOME" 0755 root:root
   ensure_dir "$MARIADB_DATA" 0750 mysql:mysql
-}
-
-# forget_position: it is outdated once MariaDB starts.
-forget_position() { if applying; then rm -f -- "$POSITION_FILE"; fi; }
-
-# own_wsrep: this host's wsrep status variables.
-own_wsrep() { ask_root <<<"show global status like 'wsrep%'"; }
-
-is_synced() {
-  local status
-  status=$(own_wsrep) || return 1
-  [[ $(wsrep_status "$status" wsrep_local_state) == 4 && $(wsrep_status "$status" wsrep_ready) == ON &&
-    $(wsrep_status "$status" wsrep_cluster_status) == Primary ]]
 }

@@ -112,10 +112,8 @@ section_statements() {
 
 # run_admin <statement> <section>: sets ROWS to the result, or fails without showing the statement: it may contain a secret.
 run_admin() {
-  local status=0
-  ROWS=$(ask_admin <<<"$1") || status=$?
-  if ((status != 0)); then
-    fail "Can't read or change ${2,,} in ProxySQL ($(mariadb_problem "$status"))." \
+  if ! ROWS=$(ask_admin <<<"$1"); then
+    fail "Can't read or change ${2,,} in ProxySQL ($ROWS)." \
       "Check ADMIN_PASSWORD, and see journalctl -u $PROXYSQL_UNIT on the host."
   fi
 }
