@@ -2,6 +2,7 @@ import { bench as ack } from './ack.ts';
 import { ALERT_BENCHES } from './alerts.ts';
 import { bench as backup } from './backup.ts';
 import type { Bench } from './bench.ts';
+import { CHECK_BENCHES } from './checks.ts';
 import { bench as engine } from './engine/engine.ts';
 import { DRILL_BENCHES } from './failover/drills.ts';
 import { STABILITY_BENCHES } from './failover/stability.ts';
@@ -30,4 +31,5 @@ export const BENCHES: readonly Bench[] = [
   ...DRILL_BENCHES,
   ...STABILITY_BENCHES,
   ...ALERT_BENCHES,
+  ...CHECK_BENCHES,
 ];

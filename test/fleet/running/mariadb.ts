@@ -1,4 +1,4 @@
-import { expect } from '@jest/globals';
+import assert from 'node:assert/strict';
 import { until } from '../host/process.ts';
 import { CANARIES, SERVERS, servers, type Server } from '../mariadb/cluster.ts';
 import { runStatus, command } from '../operator.ts';
@@ -92,10 +92,10 @@ export async function expectAdopted(
   findings: string[],
 ): Promise<void> {
   const before = await readStarts(real, hosts);
-  expect(await listFindings(real, module)).toEqual(findings);
-  expect(describeOutcome(await command(real, `adopt ${module}`))).toMatch(/^ok/);
-  expect(await listFindings(real, module)).toEqual(findings);
-  expect(await readStarts(real, hosts)).toEqual(before);
+  assert.deepEqual(await listFindings(real, module), findings);
+  assert.match(describeOutcome(await command(real, `adopt ${module}`)), /^ok/);
+  assert.deepEqual(await listFindings(real, module), findings);
+  assert.deepEqual(await readStarts(real, hosts), before);
 }
 
 /** Sends a command, and waits until Slack shows this refusal. */

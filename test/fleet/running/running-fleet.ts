@@ -1,7 +1,8 @@
+import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect } from '@jest/globals';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { dumpRedis, hasCanary } from '../canary.ts';
 import { openLiveDeployment, type LiveOptions, type LiveDeployment } from '../deployment.ts';
 import { withDisks, saveDisks } from '../host/disks.ts';
@@ -10,6 +11,8 @@ import { ensureContainerImage } from '../host/image.ts';
 import { fleetSettings, DEBIAN } from '../host/settings.ts';
 import { command } from '../operator.ts';
 import { shell } from '../shell.ts';
+
+// Benchmarks use this file too, and Jest's `expect` only loads inside Jest.
 
 /** The end of the options of `docker run`: the one test image, which has every service. */
 export const IMAGE = '-v /srv/repo/containers/usr:/usr:ro fleet';
@@ -78,8 +81,13 @@ export async function openRunningFleet(
   const everywhere = (script: string) => Promise.all(hosts.map((host) => sh(host, script)));
   await writeFile(real.knownHostsFile, '');
   const enrolled = await command(real, 'enroll all');
-  expect([enrolled.ending?.ending, enrolled.pause]).toEqual(['ok', undefined]);
-  expect(enrolled.preview?.changes.map(({ host }) => host)).toEqual(expect.arrayContaining([...hosts, 'install-01']));
+  assert.match(describeOutcome(enrolled), /^ok/);
+  for (const name of [...hosts, 'install-01']) {
+    assert.ok(
+      enrolled.preview?.changes.some(({ host }) => host === name),
+      `${name} was not enrolled.`,
+    );
+  }
   const before = await everywhere(START_TIMES);
   const canaries = Object.values(imports).flatMap((text) => text.match(/canary\w+/g) ?? []);
   return {
@@ -87,15 +95,20 @@ export async function openRunningFleet(
     sh,
     async expectListedWithLog(host, name) {
       const listed = (await command(real, `services ${host}`)).steps[0]?.checks[0]?.services?.[host];
-      expect(listed).toContainEqual(expect.objectContaining({ name, runtime: 'docker', state: 'running' }));
+      const service = listed?.find((one) => one.name === name);
+      assert.equal(`${service?.runtime} ${service?.state}`, 'docker running');
       const tail = (await command(real, `logs ${host} ${name}`)).steps[0]?.hosts[0]?.tail ?? [];
       const log = await sh(host, `docker logs ${name} 2>&1 | sed 's/\\x1b[[0-9;]*m//g'`);
-      expect(tail.filter((line) => line.trim() !== '' && log.includes(line.trim()))).not.toEqual([]);
+      assert.ok(
+        tail.some((line) => line.trim() !== '' && log.includes(line.trim())),
+        `logs shows: ${tail.join('\n')}`,
+      );
     },
     async expectNoHarm() {
-      expect(await everywhere(START_TIMES)).toEqual(before);
+      assert.equal((await everywhere(START_TIMES)).join('\n'), before.join('\n'));
       const places = { slack: real.slack.wire(), logs: real.logs(), redis: dumpRedis(real.redis.port) };
-      expect(Object.entries(places).flatMap(([name, text]) => (hasCanary(text, canaries) ? [name] : []))).toEqual([]);
+      for (const [name, text] of Object.entries(places))
+        assert.ok(!hasCanary(text, canaries), `A canary is in ${name}.`);
     },
     async close() {
       await real.close();
