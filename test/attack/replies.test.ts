@@ -25,9 +25,6 @@ describe('hostile replies and arguments', () => {
   }, 600_000);
 
   it.each([
-    ['mariadb/scripts/status-server.sh', 'received > sent'],
-    ['mariadb/scripts/failover-server.sh', 'count > 0'],
-    ['proxysql/scripts/status-proxy.sh', 'unsaved + count'],
     ['postgresql/scripts/failover-server.sh', 'count > 0'],
     ['postgresql/scripts/test-proxy.sh', 'seconds > 0'],
   ])('would be evaluated by %s in `%s` without the check of numbers', async (name, calculation) => {

@@ -62,7 +62,7 @@ function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: H
   return { hosts: [...running, ...(isOneAtATime ? due.slice(0, 1) : due)], gate: gate && due.length > 0 };
 }
 
-/** True for a host that has failed in an earlier attempt, and that the step's new plan has replaced or no longer needs. */
+/** True if the host's result is from an earlier attempt, and the step's new plan no longer includes the host. */
 function isPlannedAway(state: RunState, step: Step, host: HostState): boolean {
   const isPlannedAgain = isScript(step) && step.isPlannedAgain === true;
   return isPlannedAgain && host.attempt < state.attempt && !isSelected(state, step, host);

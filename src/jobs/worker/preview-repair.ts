@@ -13,7 +13,10 @@ import { getModule, type ReadJob } from '../steps/worker-context.ts';
 
 const code = 'KEYBUZZ_REPAIR_UNSAFE';
 
-/** Returns the state of the repair's step with `isPlannedAgain`, unless that step is done. Until then, the repair chooses again. */
+/**
+ * Returns the state of the repair's step that has `isPlannedAgain`, or undefined if that step has succeeded. Until that step
+ * succeeds, the worker repeats the repair's choice for each preview.
+ */
 function findSecondPlan({ plan, steps }: RunState, repair: NamedRepair | undefined): StepState | undefined {
   const at = plan.steps.findIndex(
     (step) => step.kind === 'script' && step.isPlannedAgain && step.repair?.name === repair?.name,
@@ -63,7 +66,8 @@ export async function chooseRepair({ context, state, signal }: ReadJob): Promise
   if (found === undefined) throw nothingToRepair(module, results);
   const { refusal, ...repair } = found;
   if (refusal === undefined) return repair;
-  // The step has been cut off, and the refusal may be about that step's own work. The later steps then finish the repair.
+  // An earlier attempt of the step was interrupted, and the repair may only be refused because of what that attempt changed.
+  // So we skip the step, and let the later steps finish the repair.
   if (secondPlan?.hosts.some(({ attempt }) => attempt > 0)) return { ...repair, choice, skippedStep: secondPlan.id };
   throw new RefusedError(refusal.reason, { code, fix: refusal.fix });
 }

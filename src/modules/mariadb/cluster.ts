@@ -71,7 +71,10 @@ const STARTUP = {
     'mariadb.bootstrap-setting': text,
     /** Of a stopped node: `<cluster's id>:<last write>`, `none`, or a word for why it is unknown. */
     'mariadb.position': text.optional(),
-    /** Of a node without quorum, also while it runs or starts: `<cluster's id>:<last write>`, `none` or `unknown`. */
+    /**
+     * The position of a node without quorum, whether the node is stopped, starting or running. The value is
+     * `<cluster's id>:<last write>`, `none` if the node has no data, or `unknown`.
+     */
     'mariadb.last-write': text.optional(),
     'mariadb.safe-to-bootstrap': text.optional(),
     'mariadb.error': text.optional(),

@@ -66,7 +66,8 @@ const mayBootstrap = ({ known }: Startup): boolean => known['mariadb.bootstrap-s
 
 /**
  * Returns the node with the newest data, on which a repair starts the cluster. The result is undefined while the last write of
- * any node is unknown. Of nodes with the same data, a node that always bootstraps comes first, because it could not join another.
+ * any node is unknown. If several nodes have the same data, we prefer a node that is set to start a new cluster, because that
+ * node can't join a cluster that another node has started.
  */
 export function findNewestNode({ startups }: Cluster): Startup | undefined {
   const withData = startups.filter(({ known }) => known['mariadb.last-write'] !== 'none');

@@ -6,7 +6,7 @@ import { healthy, notPassing, assessAnswers, stopped, withFaults, withSilence } 
 import { FAULTS } from './faults.ts';
 
 /** Facts that no check uses. */
-const NOT_ASSESSED = /^mariadb\.(?:datadir|wsrep_last_committed)$/;
+const NOT_ASSESSED = /^mariadb\.(?:wsrep_local_index|wsrep_last_committed)$/;
 
 const findResult = (answers: ReturnType<typeof healthy>, check: string) =>
   assessAnswers(answers).find((result) => result.check === check);

@@ -79,6 +79,14 @@ describeWithPython()('a Galera node', () => {
     });
   });
 
+  it('reports how many days its disk has left, from the moment at which the disk had the most room', async () => {
+    const hoursAgo = (hours: number) => Math.floor(Date.now() / 1000) - hours * 3600;
+    writeFileSync(path('disk-'), `${hoursAgo(30)} 100\n${hoursAgo(24)} 4500\n`);
+    const disk = 'os.statvfs = lambda _: os.statvfs_result([1024, 1024, 7000, 3500, 3500, 9, 9, 9, 0, 255])';
+    const python = { 'volumes.py': `${disk}\ndef find_mount_point(path): return "/"` };
+    expect((await runScript('mariadb/status-server.sh', { mode: 'read', python })).facts['disk.forecast']).toBe('3 /');
+  });
+
   const JOIN = '--wsrep-cluster-address=gcomm://10.0.0.1';
 
   it.each([
@@ -126,6 +134,12 @@ describeWithPython()('a Galera node', () => {
     const status = `{"wsrep_cluster_status": "Primary", "wsrep_incoming_addresses": "${now}"}`;
     const expression = `globals().update(NODES_FILE="${path('nodes')}") or has_dropped(${status})`;
     expect(await evaluate('life_cycle.py', expression)).toBe(isGone);
+  });
+
+  it('is not stopped if its number of open transactions is not a number', async () => {
+    fake('mariadb', "echo 'a[$(reboot)]'");
+    const output = await evaluate('life_cycle.py', 'require_no_long_transaction()');
+    expect(output).toContain('did not report its open transactions as a number');
   });
 
   it('is not stopped while another node does not respond', async () => {

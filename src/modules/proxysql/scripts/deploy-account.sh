@@ -6,7 +6,8 @@
 # Changes: a user of the Galera cluster, if it is missing or has another password.
 
 main() {
-  # The proxies get the applications' user in the next step, but only a node knows the name of that user.
+  # The next step gives the proxies the applications' user, which is named after mariadb.database. Only a MariaDB node can
+  # compare that name with the existing data.
   run_python deploy.require_own_data
   run_python accounts.ensure_monitor "$MONITOR" "$NETWORK"
 }

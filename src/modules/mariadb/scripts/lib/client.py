@@ -83,7 +83,10 @@ class Client:
         return self.ask_as((INPUTS["user"], SECRETS.get("APP_PASSWORD", "")), (address, port), sql, *options)
 
     def ask_root(self, sql):
-        """Logs in over the socket. Only an adopted root has a password, and its client's defaults name the socket."""
+        """Logs in as root over the Unix socket.
+
+        Root only has a password in an adopted cluster. There, the client reads the socket's path from its option files.
+        """
         if password := SECRETS.get("ROOT_PASSWORD"):
             return self.run(password, ["-u", "root"], sql)
         # TLS protects nothing on a socket, and its handshake costs more than most of our queries.

@@ -32,7 +32,7 @@ from volumes import MIB, contains, find_mount_point, list_volumes, measure, requ
 
 # The journal has these keys:
 #   phase      fetched, moving (the old data), empty or filled
-#   service    the runtime and the name, because nothing else leads back to a stopped container that is not adopted
+#   service    such as ["docker", "mariadb"]. Without it, we could not find a stopped container that is not adopted.
 #   directory  the data directory
 #   mode       the directory's permissions from before the restore locked it
 #   kept       the directory for the old data
@@ -89,7 +89,10 @@ def print_directory():
 
 
 def locate_again(directory):
-    """Like `locate_node`, but fails if the data has moved. A container can choose where we find its data."""
+    """Like `locate_node`, but fails if the data directory has changed.
+
+    We find a container's data by searching for grastate.dat, so a compromised container could lead us elsewhere.
+    """
     if (node := locate_node()).directory != directory:
         fail(f"The data directory of MariaDB on {INPUTS['host']} is no longer {directory}.", "Restore again.")
     return node
@@ -162,7 +165,11 @@ def require_fit(directory, megabytes, series):
 
 
 def complete_copy(directory):
-    """Completes the fetched copy, which is the working directory. A container can't replace that with a link."""
+    """Adds the upgrade markers to the fetched copy, and makes MariaDB's user the owner of the copy.
+
+    The copy must be the working directory. We use relative paths, because a container could replace the copy's path
+    with a symbolic link.
+    """
     node, is_flag = locate_again(directory), re.compile(r".*_upgrade_info|debian-.*\.flag").fullmatch
     # Without these files, Debian and some images would upgrade the data.
     for name in filter(is_flag, list_names(directory)):
@@ -186,7 +193,8 @@ def note_fetched(directory):
 def find_sst_login(settings):
     """Returns the user and the password in wsrep_sst_auth, with which the other nodes copy the data.
 
-    The result is None for a value that can be read in two ways, because the restored password may well be right.
+    The result is None if quotes, backslashes or `#` make the value ambiguous. The restore then keeps the password from
+    the backup, which is safer than a password that we may have misread.
     """
     value = (re.findall(r"wsrep.sst.auth[ \t]*=[ \t]*(.*)", settings) or [""])[-1]
     plain = re.fullmatch(r"""(?:"([^"\\]+)"|'([^'\\]+)'|([^"'\\# ]+))(?: +(?:#|--).*| *)""", value)
@@ -313,7 +321,8 @@ def join(seed):
         return
     if not wait_for(list_serving_others, 120):
         fail("The restored cluster is not running.", fix)
-    # The node keeps its last view. If it has died as one of two nodes, the other node has no quorum until it is back.
+    # We keep gvwstate.dat, which lists the cluster's nodes. If this node has crashed while the cluster had two nodes,
+    # the other node only gets its quorum back when this node returns with that file.
     if node.has_ended():
         node.halt()
         remove_stale_pids(node, time.time())

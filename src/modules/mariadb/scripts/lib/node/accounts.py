@@ -8,7 +8,8 @@ from script import INPUTS, SECRETS, applying, change, fail, refuse
 from system import read_text
 
 BACKUP_USER = "keybuzz_backup"
-# A script only gets the credentials of one module. So this file passes on the hash of the backup's password.
+# A script only gets the credentials of one module, so MariaDB's scripts can't read BACKUP_PASSWORD. An earlier script
+# of the backup writes the password's hash to HASH_FILE.
 HASH_FILE = "/var/lib/keybuzz/mariadb.backup-hash"
 # The order is that of `show grants`. A view that calls a function can't be dumped without EXECUTE.
 BACKUP_PRIVILEGES = "SELECT, EXECUTE, REPLICATION SLAVE, BINLOG MONITOR, SHOW VIEW, EVENT, TRIGGER"

@@ -160,7 +160,10 @@ def ensure_allowlist(*addresses):
 
 
 def update_allowlist(*addresses):
-    """Gives the allowlist to a running node, unless the cluster has a node that the list would lock out later."""
+    """Updates the allowlist of a running node.
+
+    Refuses if the cluster has a node that is not on the list, because that node could not connect again.
+    """
     status, nodes = read_status(), INPUTS["nodes"].split()
     if not is_deployed() or not is_in_sync(status) or has_allowlist(addresses):
         return

@@ -108,7 +108,10 @@ def read_position(directory):
 
 
 def simplify(settings):
-    """Removes quotes, repeated spaces, and the spaces around `=`. No pattern then needs long for a hostile file."""
+    """Removes quotes, repeated spaces, and the spaces around `=`.
+
+    This keeps our regular expressions simple, so that a hostile configuration file can't make them slow.
+    """
     return re.sub(" ?= ?", "=", re.sub(r"[^\S\n]+", " ", re.sub("[\"']", "", settings)))
 
 

@@ -10,7 +10,7 @@ from script import INPUTS, change, check, fail, refuse, uptime, wait_for
 from service import Container
 from system import listens, read_text, run_docker, try_change
 
-# Between the steps, these files keep the cluster's nodes and `mark_data` from before the stop.
+# `prepare_stop` writes these files for the later steps: wsrep_incoming_addresses, and the result of `mark_data`.
 NODES_FILE = "/run/keybuzz-mariadb.nodes"
 DATA_MARK_FILE = "/run/keybuzz-mariadb.before"
 # This file exists while KeyBuzz has set wsrep_desync.
@@ -95,7 +95,8 @@ def find_spare_client():
 def has_dropped(status):
     """True if the node with this status has dropped this host's node, and has quorum.
 
-    The list of nodes must also have changed, because an adopted cluster may never have had our addresses in that list.
+    An adopted cluster may list its nodes under other addresses than the inventory has. A missing address then proves
+    nothing, so the list must also differ from the list before the stop.
     """
     has_changed = status.get("wsrep_incoming_addresses") != read_text(NODES_FILE)
     return has_quorum(status) and has_changed and not lists_node(status, INPUTS["address"])
@@ -135,7 +136,10 @@ def has_rejoined():
 
 
 def rejoin(start, started):
-    """Waits until the node is in sync. `started` services were started since the uptime `start`."""
+    """Waits until the node is in sync.
+
+    `start` is the host's uptime when the rejoin began. `started` is the number of services that the script has started.
+    """
     node = find_node()
     run_docker("rm", "--force", "--volumes", SPARE_CLIENT)
     # A restart resets wsrep_desync.

@@ -180,7 +180,8 @@ class UnitNode(Node):
         self.directory = datadir.rstrip("/") if datadir.startswith("/") else self.directory
 
     def list_settings(self):
-        # The arguments of a running process don't count, because galera_new_cluster only adds its argument once.
+        # We ignore the arguments of the running process. galera_new_cluster adds --wsrep-new-cluster for one start
+        # only, so the next start will not have that argument.
         unit = self.read_unit()
         files = map(read_text, re.findall(r"(?m)^EnvironmentFile=-?(\S+)", unit))
         return [run("systemctl", "show-environment") or "", *files, self.defaults, unit]
@@ -231,7 +232,7 @@ class ContainerNode(Node):
 
     @cached_property
     def directory(self):
-        # The content identifies the directory, because nobody can ask a stopped container for its settings.
+        # We can't ask a stopped container for its datadir, so we search the container's mounts for grastate.dat.
         return next(map(os.path.dirname, self.list_mounted("/grastate.dat")), "/var/lib/docker")
 
     @property

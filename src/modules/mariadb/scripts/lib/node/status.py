@@ -110,7 +110,10 @@ def read_numbers(values, *names):
 
 
 def report_flow(before, after):
-    """Reports for how much of the window flow control has paused writes, and the queue that lasted for all of it."""
+    """Compares two samples, and reports the percentage of the time in which flow control has paused writes.
+
+    For the length of the replication queues, the smaller sample counts, so that a short peak is ignored.
+    """
     first, last = (read_numbers(values, "timestamp", *FLOW) for values in (before, after))
     if first and last and last[0] > first[0]:
         fact("mariadb.paused-percent", max(0, int((last[1] - first[1]) / 1e7 / (last[0] - first[0]))))

@@ -15,7 +15,8 @@ REMOTE_TYPES = re.compile(r"nfs.*|cifs|smb.*|ceph|.*glusterfs|fuse\..*")
 UNUSABLE_BYTES = 256 * 1024
 MIB = 1024 * 1024
 HOUR = 3600
-# The file `<this path><mount point>` has a line `<time> <free KiB>` for each hour. The disk itself may be full.
+# Each mount point has a history, such as /run/keybuzz-disk-opt for /opt, with a line `<time> <free KiB>` for each hour.
+# The files are in /run, because the measured disk may be too full for them.
 DISK_HISTORY = "/run/keybuzz-disk"
 
 
@@ -168,7 +169,7 @@ def require_durable(directory):
     if removed := [name for name in list_names(directory) if re.fullmatch(r"removed-\d+T\d+Z", name)]:
         refuse(
             f"{directory}/{min(removed)} has the data of a removed service, which a new one could delete.",
-            "Move its contents back up to use them again, or move it off the volume. Then try again.",
+            f"To use that data again, move it into {directory}. Otherwise move it off the volume. Then try again.",
         )
     if is_read_only(directory):
         refuse(f"The file system of {directory} is read-only.", "Remount it, or check its disk.")
