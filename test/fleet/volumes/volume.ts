@@ -81,14 +81,14 @@ export async function expectVolumeWatched(
   expect(await aboutVolumes()).toEqual([]);
 }
 
-/** A rebuild keeps the old data, so it must be refused while `df` reports no room for a second copy. */
+/** A rebuild keeps the old data, so it must be refused while `du` and `df` report no room for a second copy. */
 export async function expectRoomRequired(real: LiveDeployment, module: string, host: string): Promise<void> {
-  const df = '/usr/local/bin/df';
-  await on(
-    real.fleet,
-    host,
-    `printf '#!/bin/sh\\necho Filesystem; echo disk 1000 500 500 50%% /' >${df}; chmod +x ${df}`,
+  const [df, du] = ['/usr/local/bin/df', '/usr/local/bin/du'];
+  const fakes = `printf '#!/bin/sh\\necho Filesystem; echo disk 1000 500 500 50%% /' >${df}
+    printf '#!/bin/sh\\necho 100000000000000' >${du}; chmod +x ${df} ${du}`;
+  await on(real.fleet, host, fakes);
+  const refusal = await readRefusal(real, `repair ${module} ${host}`).finally(() =>
+    on(real.fleet, host, `rm ${df} ${du}`),
   );
-  const refusal = await readRefusal(real, `repair ${module} ${host}`).finally(() => on(real.fleet, host, `rm ${df}`));
   expect(refusal).toContain('Not enough disk space');
 }

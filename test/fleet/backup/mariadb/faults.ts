@@ -86,7 +86,9 @@ export function describeBackups(get: () => Cluster, layout: Layout): void {
     expect(await attempt(real, 'restore mariadb').finally(undo)).toMatch(
       /^failed.*differs from the backup in odd.kinds/s,
     );
-    const free = await replaceProgram(get(), 'maria-03', 'df', 'echo Filesystem; echo disk 1000 500 500 50% /');
+    // The restore needs room for a new cache of the same size. The running server keeps its own file open.
+    await sh(real, 'maria-03', `truncate -s 100T /run/huge; mount --bind /run/huge ${DATA}/galera.cache`);
+    const free = () => sh(real, 'maria-03', `umount ${DATA}/galera.cache; rm /run/huge`);
     expect(await attempt(real, 'restore mariadb').finally(free)).toMatch(/^refused.*Not enough disk space/);
     expect(await askRoot(get(), CLUSTER_ID)).toBe(before);
   });
