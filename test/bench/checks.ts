@@ -79,7 +79,7 @@ async function openChecker(root: string, real: LiveDeployment, name: ModuleName)
   await until('an answer to every check', 120_000, async () => (await listUnknown()).length === 0 || undefined);
   return {
     close: worker.close,
-    async check(): Promise<void> {
+    check: async (): Promise<void> => {
       const [unknown] = await listUnknown();
       if (unknown !== undefined) throw new Error(`The check ${unknown.check} has no answer: ${unknown.text}`);
     },

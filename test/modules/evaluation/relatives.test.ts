@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { describeWithPython } from '../../helpers/tools.ts';
-import { runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 const SERVICES = ['lib.sh', 'preflight.sh', 'services.sh'];
 
@@ -33,5 +33,38 @@ describeWithPython()('a hostile reply', () => {
   it.each(['-Hevil.service', '*.service'])("can't make a unit of the control group %s", async (name) => {
     const body = `list_listeners() { echo a 1; }; read_cgroup() { echo '/user.slice/${name}'; }; find_listener 80`;
     expect((await runShell(body, { needs: SERVICES })).exitCode).toBe(1);
+  });
+});
+
+describe('a container with a writable mount', () => {
+  let root: string;
+
+  beforeEach(() => {
+    root = realpathSync(mkdtempSync(join(tmpdir(), 'keybuzz-mount-')));
+    for (const folder of ['mount', 'host']) mkdirSync(join(root, folder));
+    writeFileSync(join(root, 'mount/own'), 'own');
+    writeFileSync(join(root, 'host/file'), 'of the host');
+  });
+  afterEach(() => {
+    rmSync(root, { recursive: true });
+  });
+
+  it("can't name a file outside it, by a link or by `..`", async () => {
+    symlinkSync(join(root, 'host/file'), join(root, 'mount/link'));
+    const body = `CONTAINER=a; container_mounts() { echo /etc ${root}/mount; }
+      for path in /etc/own /etc/link /etc/../host/file; do service_file "$path" || printf none; echo; done`;
+    expect((await runShell(body, { needs: SERVICES })).output).toBe(`${root}/mount/own\nnone\nnone\n`);
+  });
+
+  it("can't lead the repair of HAProxy's file, or its copy, to the host's files", async () => {
+    symlinkSync(join(root, 'host'), join(root, 'mount/copy'));
+    const { exitCode } = await runShell(`${loadFunctions('redis/repair-proxy.sh')}
+      FILE=${root}/mount/own BACKUP=${root}/mount/copy PROCESS_MAIN=$$
+      open_file
+      mv "$FILE" "$FILE.moved"; ln -s ${root}/host/file "$FILE"
+      write_in_place new`);
+    expect(exitCode).toBe(0);
+    expect(readdirSync(join(root, 'host'))).toEqual(['file']);
+    expect(readFileSync(join(root, 'host/file'), 'utf8')).toBe('of the host');
   });
 });

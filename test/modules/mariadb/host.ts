@@ -84,16 +84,16 @@ export function useHost() {
     fake,
     setUnit,
     /** Returns the logged calls of fake programs that match. */
-    listCalls(pattern: RegExp): string[] {
+    listCalls: (pattern: RegExp): string[] => {
       const lines = existsSync(path('asked')) ? readFileSync(path('asked'), 'utf8').split('\n') : [];
       return lines.filter((line) => pattern.test(line));
     },
-    writeState(uuid: string, seqno: number, safe = 0): void {
+    writeState: (uuid: string, seqno: number, safe = 0): void => {
       const text = `version: 2.1\nuuid:    ${uuid}\nseqno:   ${seqno}\nsafe_to_bootstrap: ${safe}\n`;
       writeFileSync(path('data/grastate.dat'), text);
     },
     /** Runs a script such as `mariadb/join-server.sh`, without its packages, its files and its preflight checks. */
-    runScript(script: string, options: Options = {}): Promise<Ran> {
+    runScript: (script: string, options: Options = {}): Promise<Ran> => {
       const own = loadFunctions(script).replace(/^main\(\) \{$/m, 'script_main() {');
       const stubs = `
         MARIADB_HOME=${directory} MARIADB_DATA=${path('data')} MARIADB_FILE=${path('keybuzz.cnf')} PENDING=${path('pending')}
@@ -101,7 +101,7 @@ export function useHost() {
       return run(listNeeds(script), `${own}\n${stubs}\n${options.shell ?? ''}\nscript_main`, options);
     },
     /** Evaluates a Python expression with the names of one of the module's files, and returns the printed value. */
-    async evaluate(file: string, expression: string, options: Options = {}): Promise<string> {
+    evaluate: async (file: string, expression: string, options: Options = {}): Promise<string> => {
       const python = { ...options.python, [file]: `def show(): print(${expression})` };
       const body = `run_python ${file.replace('.py', '.show')}`;
       return (await run(['lib.sh', 'mariadb.sh', file], body, { ...options, python })).output.trim();
