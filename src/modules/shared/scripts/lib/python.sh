@@ -20,10 +20,10 @@ PYTHON_INPUTS=()
 
 # print_bundle: prints the Python files, the script's secrets and PYTHON_INPUTS, as loader.py reads them.
 print_bundle() {
-  local file name
+  local file name word
   for file in "${!PYTHON_FILES[@]}"; do printf '%s\0' "$file" "${PYTHON_FILES[$file]}"; done
   for name in "${SECRET_NAMES[@]}"; do printf '%s\0' "$name" "${!name:-}"; done
-  for name in "${PYTHON_INPUTS[@]}"; do printf '%s\0' "$name"; done
+  for word in "${PYTHON_INPUTS[@]}"; do printf '%s\0' "$word"; done
 }
 
 # run_python <file without .py>.<function> [<argument>...]: the function gets stdin, and ends with sys.exit to return a status.
