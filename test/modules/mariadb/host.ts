@@ -59,7 +59,7 @@ export function useHost() {
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  function run(needs: string[], body: string, options: Options): Promise<Ran> {
+  function run(module: string, needs: string[], body: string, options: Options): Promise<Ran> {
     const { mode = 'apply', python = {}, open = [], inputs, secrets } = options;
     const patches = [
       ['system.py', `def read_port_state(a, p): return "open" if f"{a}:{p}" in ${JSON.stringify(open)} else "closed"`],
@@ -72,7 +72,7 @@ export function useHost() {
     return runShell([...patches, body].join('\n'), {
       mode,
       needs,
-      module: 'mariadb',
+      module,
       path: `${directory}:${process.env.PATH ?? ''}`,
       inputs: { ...INPUTS, ...inputs },
       secrets: { APP_PASSWORD: 'password', ...secrets },
@@ -98,13 +98,14 @@ export function useHost() {
       const stubs = `
         MARIADB_HOME=${directory} MARIADB_DATA=${path('data')} MARIADB_FILE=${path('keybuzz.cnf')} PENDING=${path('pending')}
         server_preflight() { :; }; mariadb_packages() { :; }; mariadb_files() { :; }; is_our_mariadb() { true; }`;
-      return run(listNeeds(script), `${own}\n${stubs}\n${options.shell ?? ''}\nscript_main`, options);
+      const [module = ''] = script.split('/');
+      return run(module, listNeeds(script), `${own}\n${stubs}\n${options.shell ?? ''}\nscript_main`, options);
     },
     /** Evaluates a Python expression with the names of one of the module's files, and returns the printed value. */
     evaluate: async (file: string, expression: string, options: Options = {}): Promise<string> => {
       const python = { ...options.python, [file]: `def show(): print(${expression})` };
       const body = `run_python ${file.replace('.py', '.show')}`;
-      return (await run(['lib.sh', 'mariadb.sh', file], body, { ...options, python })).output.trim();
+      return (await run('mariadb', ['lib.sh', 'mariadb.sh', file], body, { ...options, python })).output.trim();
     },
   };
 }
