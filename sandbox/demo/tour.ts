@@ -102,7 +102,11 @@ export async function playTour(browser: Browser, url: string, directory: string)
       .getByLabel('Tour')
       .getByText(`${index + 1}/${STEPS.length + 1}`)
       .waitFor();
-    await play(visitor, takeScreenshot);
+    await play(visitor, takeScreenshot).catch(async (cause: unknown) => {
+      // Without the page's text, a timeout only says what did not appear.
+      const shown = (await page.locator('main').innerText()).slice(-2000);
+      throw new Error(`${String(cause)}\nThe page shows:\n${shown}`, { cause });
+    });
   }
   await page.getByRole('button', { name: 'Done', exact: true }).click();
   return paths;

@@ -156,9 +156,12 @@ export function groupModules({ modules }: Platform): (Assessment & { modules: Mo
 /** Results are old after this many check intervals. */
 const OLD_AFTER_INTERVALS = 3;
 
+/** A round of checks takes time too. With a very short interval, three intervals may pass before a healthy round has ended. */
+const OLD_AFTER_MS_MIN = 30_000;
+
 /** True when newer results are overdue, or the time is in the future or can't be read. */
 function isOld({ at }: Pick<LatestResults, 'at'>, { everyMs }: Pick<Monitored, 'everyMs'>, now: string): boolean {
-  return !(Math.abs(Date.parse(now) - Date.parse(at)) <= OLD_AFTER_INTERVALS * everyMs);
+  return !(Math.abs(Date.parse(now) - Date.parse(at)) <= Math.max(OLD_AFTER_INTERVALS * everyMs, OLD_AFTER_MS_MIN));
 }
 
 /**

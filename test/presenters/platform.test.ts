@@ -83,6 +83,7 @@ describe('The state of a module', () => {
       { at: '2026-03-02T05:00:00.000Z', results: [result(VITAL, 'fail', { ok: 0, of: 2 }, 'no primary')] },
     ],
     ['not-deployed', '', { at: '2026-03-02T05:00:00.000Z', isAbsent: true }],
+    ['healthy', '', {}, { monitored: [{ module: 'redis', everyMs: 2_000 }] }],
     ['unknown', 'not checked yet', undefined],
     ['unknown', 'monitoring is off', {}, { monitored: [] }],
     ['not-deployed', '', { results: [result(VITAL, 'unknown', { ok: 0, of: 2 }, 'no credentials')], isAbsent: true }],
