@@ -10,7 +10,8 @@ SOCKET = "/run/mysqld/mysqld.sock"
 QUERY_SECONDS = 8
 # This shell reads the password from the first line of stdin. Older images only have the client's old name.
 CLIENT_SHELL = 'IFS= read -r MYSQL_PWD; export MYSQL_PWD; exec "$(command -v mariadb || echo mysql)" "$@"'
-# Without the first two options, the client runs `\! command` in a statement, and sends any file that the server wants.
+# --binary-mode keeps the client from running a shell command that a statement contains as `\! command`.
+# --local-infile=0 keeps a hostile server from reading this host's files through the client.
 # With --unbuffered, a timeout doesn't lose the rows of earlier statements.
 CLIENT_OPTIONS = ("--binary-mode", "--local-infile=0", "--unbuffered", "--skip-column-names", "--batch")
 ACCESS_DENIED = ("1044", "1045", "1698")

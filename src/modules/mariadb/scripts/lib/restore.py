@@ -31,7 +31,8 @@ from system import list_names, listens, read_start_time, read_text, try_change
 from volumes import MIB, contains, find_mount_point, list_volumes, measure, require_space, require_volumes
 
 # The journal has these keys:
-#   phase      fetched, moving (the old data), empty or filled
+#   phase      `fetched` (the copy is ready), `moving` (the old data is being moved aside), `empty` (the old data has
+#              been moved) or `filled` (the data directory has the restored data)
 #   service    such as ["docker", "mariadb"]. Without it, we could not find a stopped container that is not adopted.
 #   directory  the data directory
 #   mode       the directory's permissions from before the restore locked it

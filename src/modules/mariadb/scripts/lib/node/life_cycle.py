@@ -154,6 +154,7 @@ def rejoin(start, started):
             f"MariaDB is running again, but not in sync after {SYNC_SECONDS} s.",
             f"See logs {INPUTS['host']} {node.service.name}.",
         )
-    # The mark is missing after a reboot, and after a failover of ProxySQL, which doesn't stop the node.
+    # Without DATA_MARK_FILE, we can't tell whether the node needed a full copy. A reboot deletes that file, and a
+    # failover of ProxySQL doesn't write it, because that failover doesn't stop the node.
     if os.path.exists(DATA_MARK_FILE):
         report_rejoin(uptime() - float(start))
