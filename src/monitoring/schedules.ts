@@ -31,8 +31,11 @@ export async function syncSchedules(
     // A scheduler that another process removes meanwhile is listed as undefined.
     const all: (JobSchedulerJson | undefined)[] = await withRedisErrors(queue.getJobSchedulers());
     for (const stored of all.filter((one) => one !== undefined)) {
+      // An upsert replaces a cron schedule in one step. After a removal, another process could restore its own, older
+      // schedule first. An interval must be removed, because an upsert would keep the time of its next job.
+      const isReplaced = wanted.some(([key, { pattern }]) => key === stored.key && pattern !== undefined);
       if (await isCurrent(stored)) kept.push(stored.key);
-      else await withRedisErrors(queue.removeJobScheduler(stored.key));
+      else if (!isReplaced) await withRedisErrors(queue.removeJobScheduler(stored.key));
     }
     for (const schedule of wanted.filter(([key]) => !kept.includes(key))) {
       await withRedisErrors(queue.upsertJobScheduler(...schedule));

@@ -33,9 +33,9 @@ describe('The daily digest in Redis', () => {
   let engine: MonitoredEngine;
   const closers: (() => Promise<void>)[] = [];
   const warnings: string[] = [];
-  const open = () => {
+  const open = (sweepMs = 200) => {
     const warn = (what: string, error: unknown) => void warnings.push(`${what}: ${String(error)}`);
-    const opened = openMonitoredEngine({ endpoint: parseRedisUrl(server.url), prefix, sweepMs: 200, warn });
+    const opened = openMonitoredEngine({ endpoint: parseRedisUrl(server.url), prefix, sweepMs, warn });
     closers.push(() => opened.close());
     return opened;
   };
@@ -107,10 +107,14 @@ describe('The daily digest in Redis', () => {
         20,
       );
     const nothing = () => Promise.resolve();
-    closers.push(engine.digests.consume(PARIS, nothing));
+    // This bot looks all the time, so it would restore its own schedule if there were a moment without any.
+    closers.push(open(1).digests.consume(PARIS, nothing));
     await becomes(['0 8 * * * Europe/Paris']);
-    closers.push(open().digests.consume({ at: '07:30', zone: 'UTC' }, nothing));
-    await becomes(['30 7 * * * UTC']);
+    for (const minute of [10, 20, 30, 40, 50]) {
+      closers.push(open(1).digests.consume({ at: `07:${minute}`, zone: 'UTC' }, nothing));
+      await becomes([`${minute} 7 * * * UTC`]);
+    }
+    expect(await queue.getDelayedCount()).toBe(1);
     // The earlier bots stop first, as in a restart. Otherwise they would take the schedule for lost, and restore it.
     for (const close of closers.splice(0).reverse()) await close();
     closers.push(open().digests.consume(undefined, nothing));
