@@ -105,9 +105,11 @@ function deployProxy(call: Call): ScriptResult {
 }
 
 function clusterJson(call: Call): string {
+  const isSynchronous = textInput(call, 'SYNCHRONOUS') === 'true';
   const members = listNodes(call, SERVER).map(({ name }, index) => ({
     name,
-    role: index === 0 ? 'leader' : 'replica',
+    role: index === 0 ? 'leader' : index === 1 && isSynchronous ? 'sync_standby' : 'replica',
+    lag: 0,
   }));
   return JSON.stringify({ members, scope: textInput(call, 'CLUSTER') });
 }
@@ -153,17 +155,26 @@ function statusServer(call: Call): ScriptResult {
   const listed = replicas
     .filter(({ lacksWal }) => lacksWal !== true)
     .map(({ name }, at) => `name=${name},state=streaming,sync=${isSynchronous && at === 0 ? 'sync' : 'async'},lag=0`);
+  const position = host.lacksWal === true ? POSITION / 2 : POSITION;
   const isSet = primary.deployed.has(CLUSTER) || replicas.some((one) => one.deployed.has(CLUSTER));
   return facts([
     ['patroni', 'answers'],
-    ['patroni.patroni', JSON.stringify({ state: 'running', patroni: { name: host.name } })],
+    [
+      'patroni.patroni',
+      JSON.stringify({
+        state: 'running',
+        timeline: 1,
+        xlog: { received_location: position },
+        patroni: { name: host.name },
+      }),
+    ],
     ['patroni.cluster', clusterJson(call)],
     ['postgresql', 'answers'],
     ['postgresql.timeline', 1],
     ['postgresql.recovery', host === primary ? 'f' : 't'],
     ['postgresql.synchronous', isSynchronous && host === primary && replicas.length > 0 ? 't' : 'f'],
     ...(host === primary && listed.length > 0 ? [['postgresql.replicas', listed.join(' ')] as const] : []),
-    ['postgresql.position', host.lacksWal === true ? POSITION / 2 : POSITION],
+    ['postgresql.position', position],
     ['postgresql.oldest-wal', POSITION],
     ['postgresql.oldest', JSON.stringify({ database: 'postgres', age: 48210, isOpen: true })],
     ['postgresql.sessions', JSON.stringify({ used: 12, limit: 197, user: textInput(call, 'DATABASE'), stuck: 0 })],
@@ -223,13 +234,12 @@ function testProxy(call: Call): ScriptResult {
   };
 }
 
-/** Promotes the first node that isn't the lost one. */
+/** Promotes the node that the worker has chosen. */
 function promote(call: Call): ScriptResult {
   const lost = textInput(call, 'LOST');
-  const chosen = listNodes(call, SERVER).find(({ name }) => name !== lost);
-  if (chosen !== call.host) return { lines: [], exitCode: 0 };
-  const detail = 'promoted at 0/5000000, 0 bytes behind: no acknowledged write is lost (simulated)';
-  const change = `::change primary postgresql ${detail}`;
+  const chosen = call.host;
+  if (chosen.name !== textInput(call, 'CHOSEN')) return { lines: [], exitCode: 0 };
+  const change = `::change primary postgresql ${textInput(call, 'PROMOTION')} (simulated)`;
   if (call.mode === 'check') return { lines: [change], exitCode: 0 };
   return {
     lines: [

@@ -1,7 +1,7 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { HostReport } from '../../modules/contract/checks.ts';
 import type { Choices } from '../../modules/contract/facts.ts';
-import { BOT_ITSELF, moduleOfStep, type Choice, type Step } from '../../modules/contract/plan.ts';
+import { BOT_ITSELF, hostsOfStep, moduleOfStep, type Choice, type Step } from '../../modules/contract/plan.ts';
 import type { Problem } from '../run/events.ts';
 import { toProblem } from '../run/preview.ts';
 import { runChecks } from '../steps/checks.ts';
@@ -24,7 +24,7 @@ async function chooseForSteps({ context, state, installs, signal }: ReadJob, ste
     const fallback = installs.includes(module.name) ? 'generated' : undefined;
     const reports = statuses.get(module.name) ?? (await runChecks(context, { module, fallback }, signal)).reports;
     statuses.set(module.name, reports);
-    const choice = module.choose?.(context.inventory, reports, step.choice) ?? {};
+    const choice = module.choose?.(context.inventory, reports, step.choice, hostsOfStep(step)) ?? {};
     if ('reason' in choice) throw new RefusedError(choice.reason, { code: 'KEYBUZZ_NO_CHOICE', fix: choice.fix });
     chosen[step.id] = choice;
   }

@@ -280,8 +280,13 @@ export interface Module {
     reports: readonly HostReport[],
     wanted: NamedRepair | string,
   ) => ChosenRepair | undefined;
-  /** Makes the choice that a step names in its field `choice`. Returns a refusal if the reports allow no choice. */
-  choose?: (inventory: Inventory, reports: readonly HostReport[], name: string) => Choice | Refusal;
+  /** Makes the choice that a step on these `hosts` names in its field `choice`. Returns a refusal if the reports allow no choice. */
+  choose?: (
+    inventory: Inventory,
+    reports: readonly HostReport[],
+    name: string,
+    hosts?: readonly string[],
+  ) => Choice | Refusal;
 }
 
 /** The verbs that work on a module. */

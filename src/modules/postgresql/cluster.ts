@@ -62,7 +62,7 @@ const POSTGRESQL = {
     unlogged: names(objectName),
     /** The primary has looked for unlogged tables in each of its databases. */
     'all-databases': flag(),
-    /** Only reported with an inactive slot. */
+    /** The size of the file system that holds the data. */
     'disk-bytes': wholeNumber.optional(),
     /** The setting `data_checksums` is on. */
     checksums: flag('on', 'off'),
@@ -78,6 +78,13 @@ const POSTGRESQL = {
   explain: explainServer,
 };
 
+/** A number that Patroni may leave out, or may report as null or "unknown". */
+const count = z.number().int().nonnegative().optional().catch(undefined);
+
+/** A node as Patroni lists it. `lag` is in bytes. */
+const Member = z.object({ name: z.string(), role: z.string(), host: z.string().optional(), lag: count });
+export type Member = z.infer<typeof Member>;
+
 const PATRONI = {
   program: 'Patroni',
   key: 'patroni',
@@ -85,7 +92,7 @@ const PATRONI = {
     /** GET /cluster */
     cluster: json(
       z.object({
-        members: z.array(z.object({ name: z.string(), role: z.string(), host: z.string().optional() })),
+        members: z.array(Member),
         pause: z.boolean().optional(),
         scheduled_switchover: z.unknown().optional(),
       }),
@@ -94,6 +101,9 @@ const PATRONI = {
     patroni: json(
       z.object({
         state: z.string().optional(),
+        timeline: count,
+        /** How far the node has received and applied the WAL, in bytes. */
+        xlog: z.object({ received_location: count, replayed_location: count }).optional().catch(undefined),
         tags: z.record(z.string(), z.unknown()).optional(),
         pending_restart: z.boolean().optional(),
         patroni: z.object({ name: z.string().optional() }).optional(),

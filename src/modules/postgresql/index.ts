@@ -4,6 +4,7 @@ import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, type Installation } from '../shared/steps.ts';
 import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
+import { chooseForDeploy, chooseForFailover, choosePromotion } from './choices.ts';
 import { readCluster } from './cluster.ts';
 import { installEtcd, listEndpoints, migrateToEtcd, replaceLostPrimary, testEndpoints } from './operations.ts';
 import { REPAIRS } from './repairs.ts';
@@ -100,6 +101,7 @@ export const postgresql = defineCluster({
   ],
   checks: CHECKS,
   read: readCluster,
+  choices: { deploy: chooseForDeploy, failover: chooseForFailover, promotion: choosePromotion },
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },
@@ -118,13 +120,14 @@ export const postgresql = defineCluster({
   adoption: { ports: { servers: ['8008', '2379?'], proxies: ['5432', '5433?', '6432?'] }, canFailOver: true },
 
   deploy: (site) => [
-    installEtcd(site),
+    { ...installEtcd(site), choice: 'deploy' },
     // The script restarts nothing that runs, so the primary doesn't have to be last.
     {
       id: 'servers',
       title: 'Install PostgreSQL and Patroni',
       effect: 'Patroni reloads',
       script: 'deploy-server.sh',
+      choice: 'deploy',
       on: site.servers,
       ...ROLLING,
       timeoutSeconds: 1800,
@@ -153,6 +156,7 @@ export const postgresql = defineCluster({
 
   node: {
     endpoints: listEndpoints,
+    choice: 'failover',
     // A killed primary's lock lasts for ttl (20 s; Patroni's default of 30 s if adopted), then come the election and HAProxy's check.
     outageSeconds: { failover: 10, drill: 35 },
     titles: {

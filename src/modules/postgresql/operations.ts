@@ -46,8 +46,8 @@ export function testEndpoints(
 }
 
 /**
- * Powers off the host of a lost primary. Then the other nodes agree which of them has most of its writes, and that one is
- * promoted. No tasks for a host that is not a node.
+ * Powers off the host of a lost primary. Then the replica with most of its writes is promoted. Returns no tasks for a host
+ * that is not a node.
  */
 export function replaceLostPrimary({ servers, proxies }: ClusterSite, host?: string): Task[] {
   const lost = servers.find(({ name }) => name === host);
@@ -61,6 +61,7 @@ export function replaceLostPrimary({ servers, proxies }: ClusterSite, host?: str
       risk: 'destructive',
       effect: 'Writes work again, the last ones may be lost',
       script: 'promote-server.sh',
+      choice: 'promotion',
       on: remaining,
       inputs: { LOST: lost.name },
       timeoutSeconds: 180,

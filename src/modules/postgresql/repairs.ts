@@ -134,6 +134,7 @@ export const REPAIRS: Repair<'servers' | 'proxies', Cluster>[] = [
     name: 'drop-slot',
     takes: 'slot',
     refuse: refuseDrop,
+    choose: ({ primaryName }) => ({ hosts: [primaryName] }),
     tasks: ({ servers }, { slot }) => [
       {
         id: 'drop-slot',

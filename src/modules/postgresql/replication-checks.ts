@@ -69,7 +69,7 @@ function adviseOnDisconnected(cluster: Cluster): Pick<Finding, 'fix'> {
 }
 
 /** Patroni takes a `failover_priority` of 0 for `nofailover`. */
-function isBarred({ known }: Patroni): boolean {
+export function isBarred({ known }: Patroni): boolean {
   const { nofailover, failover_priority: priority } = known.patroni?.tags ?? {};
   return Boolean(nofailover ?? Number(priority ?? 1) <= 0);
 }

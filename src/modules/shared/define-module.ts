@@ -49,8 +49,8 @@ export interface Definition<R extends string, State>
   operations?: Readonly<Record<string, Tasks<R>>>;
   /** A module with repairs also gets the operation `repair`, whether it is deployed or adopted. */
   repairs?: readonly Repair<NoInfer<R>, NoInfer<State>>[];
-  /** The decisions that compare hosts, by name. A task names one in its field `choice`. */
-  choices?: Readonly<Record<string, (state: NoInfer<State>) => Choice | Refusal>>;
+  /** The decisions that compare hosts, by name. A task names one in its field `choice`, and `hosts` are that task's. */
+  choices?: Readonly<Record<string, (state: NoInfer<State>, hosts: readonly string[]) => Choice | Refusal>>;
   /** A module with this field also gets the operations `adopt` and `adopt --undo`. */
   adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
   leave?: (site: Site<R>, restarted: Restarted) => Task[];
@@ -203,7 +203,8 @@ export function defineModule<State, R extends string = never>(definition: Defini
       const state = read(site, reports);
       return chooseRepair(repairs, { site, state, results: runChecks(state) }, wanted);
     },
-    choose: (inventory, reports, choice) => getChoice(choices ?? {}, choice)(read(siteIn(inventory), reports)),
+    choose: (inventory, reports, choice, on = []) =>
+      getChoice(choices ?? {}, choice)(read(siteIn(inventory), reports), on),
   };
   return withClusterPorts(adoption === undefined ? module : withAdoption(module, adoption, expand));
 }

@@ -98,9 +98,8 @@ ensure_rules_in_file() {
 grant_on_node() {
   local reply
   reply=$(ask_patroni "$ADDRESS" GET /config) || fail "Can't read the settings of Patroni." "See logs $HOST $SERVICE."
-  find_primary
-  if [[ -z $PRIMARY ]]; then refuse "PostgreSQL has no primary." "See status postgresql."; fi
-  if [[ $PRIMARY == "$ADDRESS" ]]; then
+  if ! has_primary; then refuse "PostgreSQL has no primary." "See status postgresql."; fi
+  if is_primary "$ADDRESS"; then
     ensure_role
     ensure_patroni_settings "${reply#*$'\n'}"
   fi

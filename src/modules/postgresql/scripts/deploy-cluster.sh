@@ -71,15 +71,14 @@ predict() {
 }
 
 main() {
-  find_primary
-  if [[ -z $PRIMARY ]] && ! applying; then
+  if ! applying && ! has_primary; then
     predict
     return 0
   fi
-  if [[ -z $PRIMARY ]] && ! wait_for 60 has_primary; then
+  if ! wait_for 60 has_primary; then
     fail "There is no primary after 60 s." "See journalctl -u $PATRONI_UNIT on each node."
   fi
-  if [[ $PRIMARY != "$ADDRESS" ]]; then return 0; fi
+  if ! is_primary "$ADDRESS"; then return 0; fi
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   ensure_cluster_settings
   ensure_role

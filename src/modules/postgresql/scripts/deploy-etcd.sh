@@ -131,7 +131,7 @@ ensure_users() {
 }
 
 main() {
-  if [[ $IS_MIGRATION == no && $(choose_store) == raft ]]; then return 0; fi
+  if [[ $IS_MIGRATION == no && $(node_store) != etcd3 ]]; then return 0; fi
   PEER=''
   preflight
   deploy_node

@@ -94,7 +94,8 @@ await_role() {
 }
 
 main() {
-  USED_STORE=$(choose_store)
+  require_store
+  USED_STORE=$(node_store)
   preflight
   progress 1/3 "installing PostgreSQL"
   deploy_packages

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh postgresql.sh migration.sh
+# needs: lib.sh system.sh preflight.sh postgresql.sh migration.sh
 #
 # Purpose: resume Patroni, in the store that the primary uses.
 # Secrets: PATRONI_PASSWORD

@@ -11,7 +11,7 @@ SERVER_SQL="select pg_postmaster_start_time(), case when pg_is_in_recovery() the
   substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) end"
 
 # has_role: in its store, Patroni finds this node and exactly one primary, and this node has its expected role.
-has_role() { run_python rest_api.has_role "$ADDRESS" "$PATRONI_PORT" "$HOST" "$PART"; }
+has_role() { run_python rest_api.has_role "$ADDRESS" "$HOST" "$PART"; }
 
 in_store() { unit_is "$PATRONI_UNIT" active && has_role && node_healthy; }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh patroni.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh patroni-file.sh patroni.sh
 #
 # Purpose: start this host's replica with an empty data directory, so that Patroni copies the primary's data. Patroni's own
 #          reinit would delete the old data.
@@ -60,8 +60,7 @@ move_data() {
 }
 
 main() {
-  find_primary
-  if [[ -z $PRIMARY || $PRIMARY == "$ADDRESS" ]]; then refuse "No other node is the primary." "See status postgresql."; fi
+  if ! has_primary || is_primary "$ADDRESS"; then refuse "No other node is the primary." "See status postgresql."; fi
   find_data
   require_volumes "$DATA"
   read_file_system "$DATA"

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh patroni-file.sh
 #
 # Purpose: on the primary's host, drop an inactive replication slot.
 # Inputs: SLOT (its name)
 # Secrets: POSTGRES_PASSWORD
-# Changes: the slot, and its entry in Patroni's dynamic settings; nothing on the other hosts.
+# Changes: the slot, and its entry in Patroni's dynamic settings.
 
 # Patroni would create the slot again. It also drops the copies on the replicas.
 remove_setting() {
@@ -27,8 +27,7 @@ drop_slot() { ask_slot 'pg_drop_replication_slot(slot_name)' >/dev/null; }
 main() {
   local active
   if [[ ! $SLOT =~ ^[a-z0-9_]+$ ]]; then refuse "$SLOT is not the name of a slot." "See slots in status postgresql."; fi
-  find_primary
-  if [[ $PRIMARY != "$ADDRESS" ]]; then return 0; fi
+  if ! is_primary "$ADDRESS"; then refuse "$HOST is no longer the primary." "See status postgresql, then try again."; fi
   read_patroni_file || refuse "Can't read the configuration file of Patroni." "Drop the slot on the host."
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   active=$(ask_slot active) || refuse "PostgreSQL on this host is not responding." "See status postgresql."

@@ -21,19 +21,12 @@ reset_passwords() {
     fail "Could not set the passwords in the restored data." "See the log for the cause, then resume the run."
 }
 
-# The old settings stay in patroni.dynamic.json. While the old primary's lock lasts, patronictl has one more question, and fails.
-clear_store() {
-  local scope
-  scope=$(patroni_setting scope)
-  printf '%s\n' "$scope" 'Yes I am aware' |
-    showing_errors service_run 30 "${PATRONI_PYTHON[@]}" -c 'from patroni.ctl import ctl; ctl()' -c "${PATRONI_COMMAND[-1]}" remove "$scope" >/dev/null
-}
-
 prepare_node() {
   start_patroni
   read_layout || fail "Can't read the configuration file of Patroni." "See logs $HOST $SERVICE."
   reset_passwords
-  if [[ $RUNNING_STORE != raft ]] && ! wait_for 90 clear_store; then
+  # The old settings stay in patroni.dynamic.json. While the old primary's lock lasts, patronictl asks one more question, and fails.
+  if [[ $RUNNING_STORE != raft ]] && ! wait_for 90 run_python node.remove_cluster; then
     fail "Could not remove the old cluster from Patroni's store." "See the log for the cause, then resume the run."
   fi
 }
@@ -53,9 +46,9 @@ install_data() {
   move_entries "$DATA/.restore" "$DATA"
 }
 
-is_primary() {
+is_writable() {
   if is_cluster; then
-    [[ $(http_code "$ADDRESS" "$PATRONI_PORT" /primary) == 200 ]]
+    is_primary "$ADDRESS"
   else
     [[ $(ask_admin <<<'select pg_is_in_recovery()' 2>/dev/null) == f ]]
   fi
@@ -63,20 +56,12 @@ is_primary() {
 
 is_open() { [[ $(http_code "$ADDRESS" "$PATRONI_PORT" /health) == 200 ]]; }
 
-# Patroni starts the data as a replica, and promotes it after loop_wait. Asking only saves that wait, so a failure is ignored.
-ask_to_promote() {
-  local name
-  name=$(patroni_field "$ADDRESS" /patroni patroni name) || return 0
-  ask_patroni "$ADDRESS" POST /failover <<<"$(json_object candidate "$name")" >/dev/null || true
-}
-
 await_primary() {
-  # Only prepare_node reads the password. A standalone server has none, and a resumed run may be past that.
-  if [[ -v PATRONI_PASSWORD ]]; then
+  if is_cluster; then
     wait_for 300 is_open || return 1
-    ask_to_promote
+    if ! is_writable; then run_python node.ask_to_promote; fi
   fi
-  wait_for 300 is_primary
+  wait_for 300 is_writable
 }
 
 main() {

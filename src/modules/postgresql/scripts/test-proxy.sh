@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh
+# needs: lib.sh postgresql.sh proxy.py
 #
 # Purpose: test this host's endpoints: write through 5432 and PgBouncer's 6432, read back through 5433. An adopted
 #          proxy may have only 5432.
@@ -27,8 +27,8 @@ main() {
   log_in_as "$CLIENT_USER" APP_PASSWORD
   TABLE=keybuzz_probe_${HOST//-/_} VALUE=$(cat /proc/sys/kernel/random/uuid)
   PORTS=("$POSTGRES_PORT") READ_PORT=$REPLICA_PORT
-  if ! lacks_endpoint "$POOLER_PORT"; then PORTS+=("$POOLER_PORT"); fi
-  if lacks_endpoint "$REPLICA_PORT"; then READ_PORT=$POSTGRES_PORT; fi
+  if ! run_python proxy.lacks_endpoint pooler; then PORTS+=("$POOLER_PORT"); fi
+  if run_python proxy.lacks_endpoint read; then READ_PORT=$POSTGRES_PORT; fi
   local port primary seconds
   seconds=$(number_input "$WAIT_SECONDS")
 

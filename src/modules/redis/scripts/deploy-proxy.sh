@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh updater.sh updater.py process.sh entry.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh updater.sh updater.py entry.sh
 #
 # Purpose: route port 6379 of this HAProxy to the Redis primary, and only there.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh process.sh entry.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh proxy.py entry.sh
 #
 # Purpose: make an adopted HAProxy follow a failover of Redis.
 # Secrets: REDIS_PASSWORD
@@ -85,11 +85,16 @@ write_in_place() {
 # Only a restart mounts a replaced file again. A native HAProxy also serves other ports, and keeps their sessions.
 load_file() { if [[ -n $CONTAINER ]]; then service_restart; else systemctl reload-or-restart "$SERVICE"; fi; }
 
+# find_entry: sets the variables below to what print_entry in proxy.py prints. Fails if the configuration is not understood.
+find_entry() {
+  { read -r ENTRY PROCESS_MAIN && read -r ENTRY_FILE && mapfile -t ENTRY_FILES; } < <(run_python proxy.print_entry "${SERVERS[@]}")
+}
+
 main() {
   local text before by_hand="Give the port one frontend and one backend in one file, then try again."
   require_service "$REDIS_PORT"
-  find_entry "${SERVERS[@]}" || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
-  if [[ $ENTRY == follows ]] && ! entry_is_stale; then return 0; fi
+  find_entry || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
+  if [[ $ENTRY == follows ]]; then return 0; fi
   require_writable_primary "${SERVERS[@]}"
   FILE=$(service_file "$ENTRY_FILE") || refuse "$ENTRY_FILE exists only in the container $CONTAINER." "Mount it, then try again."
   BACKUP=$FILE.before-keybuzz

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh source.sh process.sh backup/transfer.sh
+# needs: lib.sh source.sh service.py backup/transfer.sh
 #
 # Purpose: make sure that this host can take the restored data, and fetch it. Redis keeps running.
 # Secrets: TRANSFER_PASSWORD
@@ -15,8 +15,11 @@ require_usual_files() {
 }
 
 preflight() {
+  local pid
   require_usual_files
-  if find_process "$REDIS_PORT" && [[ ! /proc/$PROCESS/cwd -ef $DIRECTORY ]] && ! is_deployed; then refuse_directory; fi
+  if pid=$(run_python service.print_process "$REDIS_PORT") && [[ ! /proc/$pid/cwd -ef $DIRECTORY ]] && ! is_deployed; then
+    refuse_directory
+  fi
   require_mount "$DIRECTORY"
   require_space "$DIRECTORY" 64
   if is_deployed; then

@@ -1,4 +1,4 @@
-"""Reads, writes and compares JSON for shell."""
+"""Reads values from JSON, and compares Patroni's settings."""
 
 import json
 import sys
@@ -13,11 +13,6 @@ def look_up(text, *keys):
     except (ValueError, LookupError, TypeError):
         return ""
     return value if isinstance(value, str) else json.dumps(value)
-
-
-def print_object(*words):
-    """The words are keys and values in turn."""
-    print(json.dumps(dict(zip(words[::2], words[1::2], strict=True))))
 
 
 def find_differences(wanted, present, path=()):

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # needs: http.sh json_values.py rest_api.py sql_client.py
 #
-# Purpose: talk to PostgreSQL and Patroni, and find the primary of the cluster.
+# Purpose: talk to PostgreSQL and Patroni from shell, and give the Python code its inputs.
 
 POSTGRES_PORT=5432
 REPLICA_PORT=5433
@@ -31,6 +31,8 @@ PATRONI_USER=keybuzz
 CLIENT_USER=${APP_USER:-$DATABASE}
 CLIENT_DATABASE=${APP_DATABASE:-$DATABASE}
 
+PYTHON_INPUTS=(host "$HOST" address "$ADDRESS" nodes "${SERVER_ADDRESSES[*]}" user "$CLIENT_USER" database "$CLIENT_DATABASE")
+
 # read_store: raft or etcd3, from this host's Patroni configuration; nothing when we didn't write it.
 read_store() {
   if grep -qs '^# Written by keybuzz' "$PATRONI_FILE"; then sed -nE 's/^(raft|etcd3):$/\1/p' "$PATRONI_FILE"; fi
@@ -39,25 +41,13 @@ read_store() {
 # patroni_responds <address>: with any status.
 patroni_responds() { [[ -n $(http_code "$1" "$PATRONI_PORT" /liveness) ]]; }
 
-# raft_is_closed <address>: nothing listens on its RAFT port.
-raft_is_closed() {
-  local status=0
-  http_ask "$1" "$RAFT_PORT" GET / </dev/null >/dev/null || status=$?
-  ((status == 3))
-}
+# node_store: prints this node's store. A new node gets STORE, which the worker has chosen.
+node_store() { read_store | grep . || printf '%s' "$STORE"; }
 
-# choose_store: prints the store for this host: its own, else that of the running nodes. STORE only decides for a new cluster.
-# While a migration is unfinished, a new node joins those in etcd: only they may elect a primary.
-choose_store() {
-  local store address
-  store=$(read_store)
-  if [[ -z $store ]]; then
-    for address in "${SERVER_ADDRESSES[@]}"; do
-      if ! patroni_responds "$address"; then continue; fi
-      if raft_is_closed "$address"; then store=etcd3; else store=${store:-raft}; fi
-    done
+require_store() {
+  if [[ -z $(node_store) ]]; then
+    refuse "KeyBuzz can't tell whether the other nodes use RAFT or etcd." "See status postgresql, then try again."
   fi
-  printf '%s' "${store:-$STORE}"
 }
 
 # require_same_cluster <file> <text before the name>: refuses when we wrote the file for a cluster of another name. Under a
@@ -87,30 +77,15 @@ patch_settings() {
 }
 
 # patroni_field <address> <path> <key>...: the value at these keys of a GET; nothing when it is missing. Fails without an answer.
-patroni_field() { run_python rest_api.print_field "$1" "$PATRONI_PORT" "${@:2}"; }
+patroni_field() { run_python rest_api.print_field "$@"; }
 
-# list_primaries <address>...: prints those where Patroni runs as primary and holds its lock, on one line.
-list_primaries() { run_python rest_api.print_primaries "$PATRONI_PORT" "$@"; }
+# is_primary <address>...: succeeds if one of these nodes runs as the primary and holds Patroni's lock.
+is_primary() { run_python rest_api.any_answers_ok /primary "$@"; }
 
-fail_to_ask() { fail "Could not ask the nodes which of them is the primary." "See the log for the cause."; }
+has_primary() { is_primary "${SERVER_ADDRESSES[@]}"; }
 
-# find_primary: sets PRIMARY to the address of the node that is primary with the lock; empty when there is none.
-find_primary() {
-  local primaries second
-  primaries=$(list_primaries "${SERVER_ADDRESSES[@]}") || fail_to_ask
-  read -r PRIMARY second _ <<<"$primaries"
-  if [[ -n $second ]]; then
-    refuse "There are two primaries: $PRIMARY and $second." "Decide whose data to keep. See status postgresql."
-  fi
-}
-
-has_primary() {
-  find_primary
-  [[ -n $PRIMARY ]]
-}
-
-# node_healthy: this host's node is the primary, or a replica that accepts reads.
-node_healthy() { run_python rest_api.is_healthy "$ADDRESS" "$PATRONI_PORT"; }
+# node_healthy: succeeds if this host's node is the primary, or a replica that accepts reads.
+node_healthy() { run_python rest_api.any_answers_ok '/primary /replica' "$ADDRESS"; }
 
 # log_in_as <user> <name of the secret>: for ask_sql.
 log_in_as() { SQL_USER=$1 SQL_SECRET=$2; }
@@ -136,6 +111,3 @@ ask_primary() {
   done
   return 2
 }
-
-# json_object <key> <value>...: a node chooses its own name, so that is encoded.
-json_object() { run_python json_values.print_object "$@"; }

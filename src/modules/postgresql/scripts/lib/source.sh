@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
-# needs: system.sh preflight.sh services.sh postgresql.sh layout.sh
+# needs: system.sh preflight.sh services.sh postgresql.sh patroni-file.sh
 #
 # Purpose: find this host's PostgreSQL as a source of backups: a node of Patroni or a standalone server, whoever installed it.
 # Inputs: SOURCE (its name), IS_CLUSTER (yes or no).
@@ -9,9 +9,6 @@
 LAYOUT_FILE=/var/lib/keybuzz/postgresql.layout
 
 is_cluster() { [[ $IS_CLUSTER == yes ]]; }
-
-# patroni_setting <path, such as raft.data_dir>: after read_patroni_file.
-patroni_setting() { patroni_python patroni_settings.py "${PATRONI_COMMAND[-1]}" "$1" | sed 1d; }
 
 # ask_admin: runs the SQL on stdin as the superuser. A standalone server trusts its own user, or has the password in its environment.
 ask_admin() {
@@ -28,8 +25,9 @@ ask_admin() {
 read_node_layout() {
   local pid path
   read_patroni_file || return 1
-  { read -r _ && read -r ADMIN_PASSWORD && read -r POSTGRES_PROGRAM && read -r path; } < <(patroni_python patroni_settings.py \
-    "${PATRONI_COMMAND[-1]}" postgresql.{authentication.superuser.password,bin_dir} raft.data_dir) || return 1
+  { read -r ADMIN_PASSWORD && read -r POSTGRES_PROGRAM && read -r path; } < <(
+    patroni_setting postgresql.{authentication.superuser.password,bin_dir} raft.data_dir
+  ) || return 1
   SECRET_NAMES+=(ADMIN_PASSWORD)
   log_in_as "$SUPERUSER" ADMIN_PASSWORD
   read -r _ pid < <(list_listeners "$PATRONI_PORT")
@@ -44,7 +42,7 @@ read_standalone_layout() {
 }
 
 refuse_container_data() {
-  refuse "$CONTAINER keeps data outside its volumes, where KeyBuzz can't restore it." "Move the data to a volume, then try again."
+  refuse "$SERVICE keeps data outside its volumes, where KeyBuzz can't restore it." "Move the data to a volume, then try again."
 }
 
 # read_layout: makes the running server the service. Sets MAJOR, DIRECTORY (its data as it sees it), DATA (the same on the host),
@@ -71,11 +69,7 @@ find_layout() {
 }
 
 # as_owner <seconds> <program> [<argument>...]
-as_owner() {
-  local user=$OWNER
-  if [[ -z $CONTAINER ]]; then user=$(id -nu "${OWNER%:*}"); fi
-  (cd / && showing_errors service_run "$1" --user "$user" "${@:2}")
-}
+as_owner() { (cd / && showing_errors service_run "$1" --user "$OWNER" "${@:2}"); }
 
 # start_patroni: with RAFT, it only responds once most nodes run.
 start_patroni() {

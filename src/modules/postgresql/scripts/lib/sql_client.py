@@ -13,6 +13,7 @@ from base64 import b64encode
 from scram import answer_challenge
 from script import SECRETS, call_within
 
+POSTGRES_PORT = 5432
 CONNECT_SECONDS = 3
 QUERY_SECONDS = 8
 

@@ -1,7 +1,7 @@
 """Reports how this host's ProxySQL sees the nodes, and which node serves applications. cluster.ts has the facts."""
 
 from client import PORT
-from diagnosis import ERROR_WORDS, LOG_LINES, report_error, report_start_error
+from diagnosis import ERROR_WORDS, report_error, report_start_error
 from proxy import ADMIN_PORT, DEFAULT_PASSWORD, ask_admin, ask_writer, find_client
 from script import INPUTS, fact, fact_if_set
 from system import find_listening_pid, read_port_state, read_text
@@ -94,7 +94,7 @@ def report(balancer, *proxies):
         report_admin(client)
     else:
         fact("admin", "stopped")
-        report_start_error("entry", client.service, client.service.log(LOG_LINES), ERROR_WORDS)
+        report_start_error("entry", client.service, ERROR_WORDS)
     port = PORT if find_listening_pid(PORT) or "# Written by keybuzz" in read_text(CONFIG) else DEFAULT_PORT
     if find_listening_pid(port):
         report_entry(client, "entry", own, port)

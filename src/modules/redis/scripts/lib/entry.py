@@ -1,4 +1,4 @@
-"""Finds port 6379 in a configuration of HAProxy, to judge or repair its backend. Exits with 1 when it can't tell."""
+"""Finds port 6379 in a configuration of HAProxy, in order to judge or repair its backend."""
 
 import re
 import sys
@@ -30,11 +30,8 @@ class Section:
 
 
 def read_lines(path):
-    try:
-        with open(path, errors="surrogateescape", newline="\n") as file:
-            return [line.removesuffix("\n") + "\n" for line in file]
-    except OSError:
-        sys.exit(1)
+    with open(path, errors="surrogateescape", newline="\n") as file:
+        return [line.removesuffix("\n") + "\n" for line in file]
 
 
 def parse(paths):
@@ -56,16 +53,19 @@ def parse(paths):
 
 
 def find_entry(sections):
-    """Returns the frontend and the backend, which are one for `listen`. The backend must not depend on conditions."""
+    """Returns the frontend and the backend, which are one section for `listen`.
+
+    Raises LookupError unless the port has exactly one backend, which doesn't depend on conditions.
+    """
     frontends = [section for section in sections if section.find(r"bind \S*:6379\b")]
     if len(frontends) != 1 or frontends[0].find("use_backend "):
-        sys.exit(1)
+        raise LookupError("port 6379 has no single backend")
     frontend = frontends[0]
     named = frontend.find(r"default_backend (\S+)")
     name = named[-1][1] if named else frontend.name
     backends = [section for section in sections if section.kind in ("backend", "listen") and section.name == name]
     if not backends or backends[0].find("(use-server|server-template|external-check) "):
-        sys.exit(1)
+        raise LookupError("port 6379 has no single backend")
     return frontend, backends[0]
 
 
@@ -101,10 +101,13 @@ def find_defect(backend, members):
     return None
 
 
-def judge(members, *paths):
-    """See judge_entry in entry.sh."""
+def judge(members, paths):
+    """Returns `follows` or the first defect, and the file with the backend. `members` are `name=address` of each node.
+
+    Raises OSError or LookupError if the configuration can't be read or understood.
+    """
     _, backend = find_entry(parse(paths))
-    print(find_defect(backend, members.split()) or "follows", backend.path)
+    return find_defect(backend, members) or "follows", backend.path
 
 
 def repair(path):

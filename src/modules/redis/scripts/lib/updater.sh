@@ -60,31 +60,3 @@ ensure_updater() {
 
 # has_result: the timer has written a result since it was deployed.
 has_result() { [[ -f $UPDATER_RESULT ]]; }
-
-# report_updater: facts about the timer and its last result.
-report_updater() {
-  local key value state
-  if [[ ! -e $UPDATER_UNITS/$UPDATER.timer ]]; then
-    state=absent
-  elif unit_is "$UPDATER.timer" active; then
-    state=active
-  else
-    state=stopped
-  fi
-  fact updater.timer "$state"
-  if [[ ! -f $UPDATER_RESULT ]]; then return 0; fi
-  while read -r key value; do
-    case $key in
-      at) report_age updater.age "$value" ;;
-      since) report_age updater.since "$value" ;;
-      *) if [[ -n $value ]]; then fact "updater.$key" "$value"; fi ;;
-    esac
-  done <"$UPDATER_RESULT"
-}
-
-# report_age <key> <an earlier uptime>: in whole seconds; nothing unless it is a number.
-report_age() {
-  local uptime now earlier
-  read -r uptime _ </proc/uptime
-  if now=$(number "${uptime%.*}") && earlier=$(number "${2%.*}"); then fact "$1" "$((now - earlier))"; fi
-}

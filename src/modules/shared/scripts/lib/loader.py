@@ -42,8 +42,7 @@ def main(path, target, *arguments):
     sys.meta_path.insert(0, Importer(bundle))
     script = __import__("script")
     for name, value in bundle.items():
-        if not name.endswith(".py"):
-            (script.SECRETS if name.isupper() else script.INPUTS)[name] = value
+        (script.SECRETS if name.isupper() else script.INPUTS)[name] = value
     module, function = target.split(".")
     getattr(__import__(module), function)(*arguments)
 

@@ -6,7 +6,7 @@ import time
 
 # Those of SECRET_NAMES, by name; an optional one may be empty. Names of users and databases are no secrets.
 SECRETS: dict[str, str] = {}
-# The values of PYTHON_INPUTS in python.sh, by name.
+# The values of PYTHON_INPUTS in python.sh, and the text of each of the script's Python files, by name.
 INPUTS: dict[str, str] = {}
 
 

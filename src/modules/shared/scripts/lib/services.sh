@@ -242,7 +242,7 @@ require_port() {
   if $is_free; then refuse_containers "$1" "${2%%[-.]*}"; fi
 }
 
-# service_run <seconds> [--user <name>] <program> [<argument>...]: runs a client where the service is installed. Secrets go on
+# service_run <seconds> [--user <name or uid:gid>] <program> [<argument>...]: runs a client where the service is installed. Secrets go on
 # stdin. Returns 124 after that many seconds, and 126 or 127 when the program is missing.
 service_run() {
   local seconds=$1 user=''
@@ -252,7 +252,7 @@ service_run() {
     shift 2
   fi
   if [[ -z $CONTAINER ]]; then
-    timeout "$seconds" ${user:+runuser -u "$user" --} "$@"
+    timeout "$seconds" ${user:+runuser -u "$(id -nu "${user%:*}")" --} "$@"
   else
     docker_runs && timeout "$seconds" docker exec --interactive ${user:+--user "$user"} "$CONTAINER" "$@"
   fi

@@ -89,7 +89,7 @@ def report_failure(program, error, service, settings):
     if state == "refuses":
         report_error(program, str(error))
     elif state == "stopped" and service.exists:
-        report_start_error(program, service, read_log(service, settings), START_ERRORS)
+        report_start_error(program, service, START_ERRORS, read_log(service, settings))
 
 
 def find_damage(service, settings):

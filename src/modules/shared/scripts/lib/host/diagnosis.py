@@ -22,14 +22,15 @@ def report_error(key, text):
     fact_if_set(f"{key}.error", hide_secrets(text))
 
 
-def report_start_error(key, service, log, known_errors):
-    """Reports the cause if the service has failed. `log` is the end of its log.
+def report_start_error(key, service, known_errors, log=None):
+    """Reports the cause if the service has failed. `log` is the end of its log, which is read by default.
 
     The cause is the last line that matches the regular expression `known_errors`, or else the last line that looks like
     an error.
     """
     if not service.has_failed():
         return
+    log = log or service.log(LOG_LINES)
     for pattern in (known_errors, ERROR_WORDS):
         if lines := [line for line in log.splitlines() if re.search(pattern, line, re.IGNORECASE)]:
             report_error(key, lines[-1])

@@ -8,7 +8,10 @@ An object keeps the service's configuration as it was when the script first aske
 """
 
 import os
+import pwd
 import re
+import sys
+from contextlib import suppress
 from functools import cached_property
 
 from files import FILE_BYTES_MAX, read_regular_file
@@ -20,6 +23,8 @@ from system import (
     find_listening_pid,
     list_processes,
     read_cgroup,
+    read_parent,
+    read_start_time,
     read_text,
     read_user_id,
     run,
@@ -77,6 +82,9 @@ class Unit(Service):
     """A systemd unit whose program runs directly on the host."""
 
     runtime = "systemd"
+    # The name of the service's container, and the paths on the host that the container may write to.
+    container = None
+    writable_paths = ()
 
     @property
     def boot_unit(self):
@@ -85,7 +93,9 @@ class Unit(Service):
 
     @cached_property
     def properties(self):
-        return show_unit(self.name, "LoadState", "ExecStart", "WorkingDirectory", "RequiresMountsFor")
+        return show_unit(
+            self.name, "LoadState", "ExecStart", "WorkingDirectory", "RequiresMountsFor", "RemainAfterExit"
+        )
 
     @property
     def exists(self):
@@ -96,6 +106,13 @@ class Unit(Service):
         """The command with which the service starts, as one text. It may contain a password."""
         match = re.search(r"argv\[\]=(.*?) ; ", self.properties["ExecStart"])
         return match[1] if match else ""
+
+    @property
+    def abandoned_container(self):
+        """The name of a container that the unit starts with `docker run -d`, after which the unit ends. Or None."""
+        is_detached = re.search(r"docker( container)? run( .*)? (-[it]*d[it]*|--detach) ", self.command_line)
+        name = re.search(r"--name[= ](\S+)", self.command_line)
+        return name[1] if is_detached and name and self.properties["RemainAfterExit"] == "no" else None
 
     @property
     def working_directory(self):
@@ -119,6 +136,17 @@ class Unit(Service):
     def execute(self, command, stdin="", seconds=10):
         """Runs a client program where the service is installed, and returns what `system.execute` returns."""
         return execute(command, stdin, seconds)
+
+    def execute_like(self, pid, command, stdin="", seconds=10):
+        """Like `execute`, but only where this process of the service runs, and as its user.
+
+        Use this for a command that the process has chosen, because the process may be root in a Kubernetes pod.
+        """
+        with suppress(OSError, KeyError, TypeError):
+            if os.path.samefile(f"/proc/{pid}/root", "/"):
+                user = pwd.getpwuid(read_user_id(pid)).pw_name
+                return execute(["runuser", "-u", user, "--", *command], stdin, seconds)
+        return 1, "", "the process is not on this host"
 
     def require_stoppable(self):
         if re.match(r"(docker|containerd|sshd?|systemd-[^.@]+)([.@]|$)", self.name):
@@ -206,6 +234,10 @@ class Container(Service):
     def mounted_paths(self):
         return [source for _, source in self.mounts if source]
 
+    @property
+    def writable_paths(self):
+        return [mount["Source"] for mount in self.details.get("Mounts", []) if mount["Source"] and mount.get("RW")]
+
     def host_path(self, path):
         for inside, outside in self.mounts:
             if outside and f"{path}/".startswith(f"{inside}/"):
@@ -229,6 +261,9 @@ class Container(Service):
         if not docker_runs():
             return 1, "", "Docker is stopped"
         return execute(["docker", "exec", "--interactive", self.container, *command], stdin, seconds)
+
+    def execute_like(self, pid, command, stdin="", seconds=10):
+        return self.execute(command, stdin, seconds)
 
     def build_twin_command(self, name, options, command):
         """Returns the command that runs a program in a temporary container, with this container's image and mounts.
@@ -305,6 +340,22 @@ def find_listener(port):
         if any(published.get("PublicPort") == port for published in listed["Ports"] or []):
             return find_container(listed["Id"])
     return None
+
+
+def find_process(port):
+    """Returns the PID of the program that serves a TCP port, also behind Docker's proxy, or None."""
+    pid = find_listening_pid(port)
+    if read_text(f"/proc/{pid}/comm") != "docker-proxy\n":
+        return pid
+    if not (service := find_listener(port)) or not (main := service.find_pid()):
+        return None
+    children = [child for child in list_processes("") if read_parent(child) == main]
+    return int(max(children, key=read_start_time, default=main))
+
+
+def print_process(port):
+    """Prints the result of `find_process`. Exits with 1 if there is no process."""
+    print(find_process(int(port)) or sys.exit(1))
 
 
 def read_adoptions():

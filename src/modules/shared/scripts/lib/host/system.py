@@ -124,6 +124,12 @@ def read_user_id(pid):
     return match and int(match[1])
 
 
+def read_parent(pid):
+    """Returns the PID of a process's parent, or None if the process has ended."""
+    match = re.search(r"^PPid:\s(\d+)", read_text(f"/proc/{pid}/status"), re.MULTILINE)
+    return match and int(match[1])
+
+
 def is_of_user(pid):
     """True if an ordinary user has started the process. Neither its name nor its port then says what the process is."""
     return read_cgroup(pid) == "login" and read_user_id(pid) not in (os.getuid(), *range(FIRST_USER_ID))

@@ -129,20 +129,28 @@ def percent_used(used, available):
     return -(-100 * used // (used + available)) if used + available else 0
 
 
-def report_disk(directory):
-    """Reports how full the file system of a directory is, and whether it is read-only or has nothing left."""
-    path = os.path.realpath(find_existing(directory))
-    try:
-        disk = os.statvfs(path)
-    except OSError:
-        return
-    fact("disk.used", percent_used(disk.f_blocks - disk.f_bfree, disk.f_bavail))
-    fact("disk.inodes-used", percent_used(disk.f_files - disk.f_ffree, disk.f_favail))
-    # Btrfs reports no inodes at all.
-    if disk.f_bavail * disk.f_frsize < UNUSABLE_BYTES or (disk.f_files and not disk.f_favail):
-        fact("disk.exhausted", "yes")
-    if is_read_only(path):
-        fact("disk.read-only", path)
+def report_disk(*directories):
+    """Reports how full the fullest file system of the directories is, and whether one is read-only or exhausted.
+
+    Returns a path on the fullest file system, or None if none could be measured.
+    """
+    disks = {}
+    for directory in directories:
+        with suppress(OSError):
+            path = os.path.realpath(find_existing(directory))
+            disks[path] = os.statvfs(path)
+    if not disks:
+        return None
+    used = {path: percent_used(disk.f_blocks - disk.f_bfree, disk.f_bavail) for path, disk in disks.items()}
+    fact("disk.used", max(used.values()))
+    fact("disk.inodes-used", max(percent_used(disk.f_files - disk.f_ffree, disk.f_favail) for disk in disks.values()))
+    for path, disk in disks.items():
+        # Btrfs reports no inodes at all.
+        if disk.f_bavail * disk.f_frsize < UNUSABLE_BYTES or (disk.f_files and not disk.f_favail):
+            fact("disk.exhausted", "yes")
+        if is_read_only(path):
+            fact("disk.read-only", path)
+    return max(used, key=used.get)
 
 
 def report_forecast(directory):

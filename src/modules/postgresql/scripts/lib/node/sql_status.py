@@ -1,11 +1,11 @@
-"""The facts that SQL tells about a node or an endpoint."""
+"""Reports the facts about a node or an endpoint that only SQL can find out."""
 
 import json
 from contextlib import suppress
 from functools import partial
 
-from script import SECRETS, fact, parse_pairs, uptime
-from sql_client import REFUSED, WRONG_PASSWORD, QueryError, query
+from script import INPUTS, SECRETS, fact, uptime
+from sql_client import POSTGRES_PORT, REFUSED, WRONG_PASSWORD, QueryError, query
 
 # Each row is the name of a fact and its value. Clients choose their own application_name, so it is percent-encoded.
 # PostgreSQL 12 has no column wal_status, so that column is read from JSON.
@@ -126,7 +126,7 @@ def report_xid_holder(ask, rows):
 
 
 def report_vector(ask):
-    """Where pgvector is installed, also a test distance, which must be 5."""
+    """Reports whether pgvector is installed. If it is, it also calculates a distance, which must be 5."""
     with suppress(QueryError):
         rows = ask(VECTOR_SQL)
         report_rows("postgresql", rows)
@@ -135,7 +135,7 @@ def report_vector(ask):
 
 
 def report_unlogged(ask):
-    """Unlogged tables that have data, which no replica gets. Each database has its own catalog, and needs a session."""
+    """Reports the unlogged tables that have data, which no replica gets. Each database needs its own session."""
     deadline, tables, is_complete = uptime() + UNLOGGED_SECONDS, [], True
 
     def read_names(database, sql):
@@ -152,21 +152,22 @@ def report_unlogged(ask):
     fact("postgresql.all-databases", "yes" if is_complete else "no")
 
 
-def report_postgresql(address, port, user, secret, database):
-    """`database` is that of the applications."""
-    ask = partial(query, address, port, user, secret)
-    if rows := report_query("postgresql", partial(ask, "postgres"), SERVER_SQL):
+def report_postgresql(superuser):
+    """Reports the state of this host's PostgreSQL. Returns the rows of SERVER_SQL by name."""
+    ask = partial(query, INPUTS["address"], POSTGRES_PORT, superuser, "POSTGRES_PASSWORD")
+    rows = report_query("postgresql", partial(ask, "postgres"), SERVER_SQL)
+    if rows:
         report_xid_holder(partial(ask, "postgres"), rows)
-        report_vector(partial(ask, database))
+        report_vector(partial(ask, INPUTS["database"]))
         if ["recovery", "f"] in rows:
             report_unlogged(ask)
+    return dict(row for row in rows if len(row) == 2)
 
 
-def report_endpoints(address, user, secret, database, *endpoints):
-    """For each `name=port`: the node that answers, and whether it is in recovery. `write` also tries a write."""
-    for name, port in parse_pairs(endpoints).items():
-        ask = partial(query, address, port, user, secret, database)
-        if name == "write":
-            report_query(name, partial(try_write, ask), WRITE_SQL)
-        else:
-            report_query(name, ask, ENDPOINT_SQL)
+def report_endpoint(name, port):
+    """Reports which node answers at an endpoint of this proxy. The endpoint `write` is also tested with a write."""
+    ask = partial(query, INPUTS["address"], port, INPUTS["user"], "APP_PASSWORD", INPUTS["database"])
+    if name == "write":
+        report_query(name, partial(try_write, ask), WRITE_SQL)
+    else:
+        report_query(name, ask, ENDPOINT_SQL)

@@ -1,0 +1,114 @@
+import type { Refusal } from '../contract/module.ts';
+import type { Choice } from '../contract/plan.ts';
+import { patroniName, type Cluster, type Member, type Patroni } from './cluster.ts';
+import { isBarred } from './replication-checks.ts';
+import { listStores } from './store-checks.ts';
+
+// These decisions compare the nodes. A script is told the result, and only checks that the result still holds.
+
+const SEE_STATUS = 'Type `status postgresql` to see all checks.';
+
+/**
+ * Chooses the store of a new node, which is that of the other nodes. Only a new cluster uses the store of platform.yaml. While a
+ * migration is unfinished, a new node joins etcd, because only the nodes in etcd may elect a primary. STORE is empty if
+ * a node that could not be checked may be the only one with a store.
+ */
+export function chooseForDeploy(cluster: Cluster): Choice | Refusal {
+  const [problem] = cluster.missingPrimary;
+  if (problem !== undefined && cluster.primaries.length > 1) {
+    return { reason: `${problem.text}.`, fix: 'Decide on the hosts whose data to keep.' };
+  }
+  const store = listStores(cluster).at(-1);
+  const isNew = store === undefined && cluster.setups.every((setup) => setup.problem === undefined);
+  return isNew ? {} : { inputs: { STORE: store ?? '' } };
+}
+
+/** Chooses the node that a failover or drill takes out, which is the primary. */
+export function chooseForFailover({ primary, missingPrimary }: Cluster): Choice | Refusal {
+  if (primary !== undefined) return { hosts: [primary.host.name] };
+  return { reason: `${missingPrimary[0]?.text}, so there can be no failover.`, fix: SEE_STATUS };
+}
+
+/** A replica that could be promoted. `lsn` is how far its WAL goes, and `lag` is how many bytes more the primary has reported. */
+interface Candidate {
+  host: string;
+  member: Member;
+  timeline: number;
+  lsn: number;
+  lag: number;
+  isSynchronous: boolean;
+}
+
+/** Returns nothing for a node that can't be promoted, or that doesn't report how far it is. */
+function toCandidate(cluster: Cluster, patroni: Patroni): Candidate[] {
+  const { host, known } = patroni;
+  const { state, timeline, xlog } = known.patroni ?? {};
+  const member = known.cluster?.members.find(({ name }) => name === patroniName(cluster, host));
+  const lsn = Math.max(xlog?.received_location ?? -1, xlog?.replayed_location ?? -1);
+  if (state !== 'running' || timeline === undefined || lsn < 0 || member?.lag === undefined || isBarred(patroni))
+    return [];
+  const isSynchronous = member.role === 'sync_standby' || member.role === 'quorum_standby';
+  return [{ host: host.name, member, timeline, lsn, lag: member.lag, isSynchronous }];
+}
+
+/**
+ * True if the best candidate has every acknowledged write, because it has all that a synchronous replica has. With quorum commit,
+ * any one replica of the quorum may be the only one with a write, so all of them must be candidates.
+ */
+function hasAllCommits(patronis: readonly Patroni[], candidates: readonly Candidate[]): boolean {
+  const isCandidate = ({ name }: Member) => candidates.some(({ member }) => member.name === name);
+  const quorum = patronis
+    .flatMap(({ known }) => known.cluster?.members ?? [])
+    .filter(({ role }) => role === 'quorum_standby');
+  return quorum.every(isCandidate) && candidates.some(({ isSynchronous }) => isSynchronous);
+}
+
+/** Writes a position in the WAL as PostgreSQL does, such as `1/6B374D48`. */
+const formatLsn = (lsn: number): string =>
+  `${Math.floor(lsn / 2 ** 32).toString(16)}/${(lsn % 2 ** 32).toString(16)}`.toUpperCase();
+
+/**
+ * Chooses which of the `remaining` hosts replaces a lost primary. That is the replica with the newest timeline and the most WAL.
+ * All remaining nodes must respond, because Patroni promotes no node without a majority.
+ */
+export function choosePromotion(cluster: Cluster, remaining: readonly string[]): Choice | Refusal {
+  const isRemaining = ({ host }: Pick<Patroni, 'host'>) => remaining.includes(host.name);
+  const patronis = cluster.patronis.filter(isRemaining);
+  const promoted = cluster.primaries.find(isRemaining);
+  if (promoted !== undefined) {
+    return {
+      reason: `Patroni has already promoted ${promoted.host.name}, so no emergency failover is needed.`,
+      fix: 'If the lost host is off, start it with `reboot <host> --hard`.',
+    };
+  }
+  const silent = patronis.find(({ problem }) => problem !== undefined);
+  if (silent !== undefined) {
+    return {
+      reason: `${silent.problem?.text}, so there may be no majority to promote a replica.`,
+      fix: `Bring ${silent.host.name} back first. If that is impossible, see "No majority" in README.md of the module.`,
+    };
+  }
+  const candidates = patronis
+    .flatMap((patroni) => toCandidate(cluster, patroni))
+    .sort((a, b) => b.timeline - a.timeline || b.lsn - a.lsn || Number(b.isSynchronous) - Number(a.isSynchronous));
+  const [best] = candidates;
+  if (best === undefined) return { reason: 'No replica reports its LSN and lag.', fix: SEE_STATUS };
+  const [loss, why] = hasAllCommits(patronis, candidates)
+    ? [
+        'no acknowledged write is lost',
+        `Commits waited for a synchronous replica, and ${best.host} has all of its writes.`,
+      ]
+    : [
+        'acknowledged writes may be lost',
+        'Commits may not have waited for it, so these bytes and all later writes may be lost.',
+      ];
+  const lsn = formatLsn(best.lsn);
+  return {
+    inputs: {
+      CHOSEN: best.host,
+      CANDIDATES: candidates.map(({ host }) => host),
+      PROMOTION: `promoted at ${lsn}, ${best.lag} bytes behind: ${loss}`,
+      EXPLANATION: `${best.host} has the writes up to ${lsn}, ${best.lag} bytes less than the primary last reported. ${why}`,
+    },
+  };
+}
