@@ -44,7 +44,7 @@ export interface Failover {
   part: string;
   /** What a module calls its primary. */
   primary: string;
-  /** Kind of the announced change; default: `primary`. */
+  /** The kind of the announced change, for a cluster without a primary. */
   kind?: string;
   target: string;
   detail: string;
@@ -53,10 +53,11 @@ export interface Failover {
   text: string;
 }
 
-/** Moves the primary to the next member. Does nothing on any other host. */
+/** Takes this host's member out. In a cluster with a primary, it does nothing unless this host is the primary. */
 export function simulateFailover(call: Call, how: Failover): ScriptResult {
-  const [primary, next] = listNodes(call, how.part);
-  if (primary !== call.host || next === undefined) return { lines: [], exitCode: 0 };
+  const nodes = listNodes(call, how.part);
+  const next = nodes.find((node) => node !== call.host);
+  if ((how.kind === undefined && nodes[0] !== call.host) || next === undefined) return { lines: [], exitCode: 0 };
   const change = `::change ${how.kind ?? 'primary'} ${how.target} ${how.detail}`;
   if (!isApplying(call)) return { lines: [`::fact leaves ${call.host.name}`, change], exitCode: 0 };
   const seconds = `${(how.ms / 1000).toFixed(2)}s`;

@@ -14,7 +14,6 @@ const SERVER = 'k3s/deploy-server.sh';
 const WORKER = 'k3s/deploy-worker.sh';
 const CLUSTER = 'k3s/deploy-cluster.sh';
 
-/** A failover or drill takes the first running master. */
 const MASTER = { part: SERVER, primary: 'master', kind: 'master', target: 'k3s.service' };
 
 const file = (call: Call, target: string): ChangeLine => ['file', target, contentHash(call.host, target)];

@@ -131,15 +131,13 @@ function testServer(call: Call): ScriptResult {
   return { lines: [150, `::check probe pass 0.15s ${text}`], exitCode: 0 };
 }
 
-/** The last node leaves the cluster; another script brings it back. */
+/** The chosen node leaves the cluster; another script brings it back. */
 function simulateLeave(how: { detail: string; ms: number; check: string }): (call: Call) => ScriptResult {
   return (call) => {
-    const chosen = listInput(call, 'SERVERS').at(-1)?.split('=')[0];
-    if (chosen !== call.host.name) return { lines: [], exitCode: 0 };
     const change = `::change node minio.service ${how.detail}`;
     if (isChecking(call)) return { lines: [change], exitCode: 0 };
     const seconds = `${(how.ms / 1000).toFixed(2)}s`;
-    const check = `::check ${how.check} pass ${seconds} the other nodes work without ${chosen} (simulated)`;
+    const check = `::check ${how.check} pass ${seconds} the other nodes work without ${call.host.name} (simulated)`;
     return { lines: [change, how.ms, check], exitCode: 0 };
   };
 }

@@ -15,7 +15,6 @@ const SERVER = 'rabbitmq/deploy-server.sh';
 const CLUSTER = 'rabbitmq/deploy-cluster.sh';
 const PROXY = 'rabbitmq/deploy-proxy.sh';
 
-/** A failover or drill takes the first running node: RabbitMQ has no primary. */
 const NODE = { part: SERVER, primary: 'node', kind: 'node', target: 'rabbitmq-server.service' };
 
 function deployServer(call: Call): ScriptResult {
@@ -99,6 +98,7 @@ function statusServer(call: Call): ScriptResult {
     ['queues.backlog', JSON.stringify({ largest: [], unconsumed: [], dead: [], uncounted: 0 })],
     ['queues.classic', 0],
     ['queues.named', 'keybuzz.dead-letters'],
+    ['queues.first-leader', running[0]?.name ?? 'none'],
     ...(isComplete ? [['queues.leaders', `host=${running[0]?.name ?? ''},leads=1`] as const] : []),
   ]);
 }

@@ -1,5 +1,5 @@
 import { count } from '../core/text.ts';
-import { readFacts } from '../jobs/run/choose-hosts.ts';
+import { readFacts } from '../jobs/run/any-host.ts';
 import { measured } from '../jobs/run/results.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import { AppDetails, nameVersion, splitImage, splitName, type AppSummary, type Pod } from '../modules/contract/apps.ts';

@@ -3,7 +3,7 @@ import { sha256 } from '../../core/hash.ts';
 import { isExcerpt, PreviewFacts } from '../../modules/contract/facts.ts';
 import { moduleOfStep, ScriptStep, isAlways } from '../../modules/contract/plan.ts';
 import { followDetached, inspectDetached, runRead, type ScriptResult, type WorkState } from '../../ssh/index.ts';
-import { isConclusive } from '../run/choose-hosts.ts';
+import { isConclusive } from '../run/any-host.ts';
 import type { EventBody } from '../run/events.ts';
 import { removedPackages, isHandover } from '../run/preview.ts';
 import { hasSameLocks, type HostState, type RunState } from '../run/state.ts';

@@ -1,6 +1,6 @@
 import { joinReasons } from '../../core/text.ts';
 import { isAlways, isChange, isMeasurement, isRollback, isScript, type Step } from '../../modules/contract/plan.ts';
-import { isConclusive } from './choose-hosts.ts';
+import { isConclusive } from './any-host.ts';
 import { isFailedOrUnknown, type NextAction } from './next-action.ts';
 import { joinFixes } from './preview.ts';
 import { stepsOfMeasurement } from './results.ts';

@@ -1,6 +1,6 @@
 import { isSuperseded } from '../../modules/contract/facts.ts';
 import { isAlways } from '../../modules/contract/plan.ts';
-import { readFacts } from './choose-hosts.ts';
+import { readFacts } from './any-host.ts';
 import { findStep, type RunState, type StepState } from './state.ts';
 
 /** The goal of a run that can roll back is its last step before the clean-up. */

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
 import { type StartRequest, type ProtocolLine, startDetached, type ScriptResult } from '../../ssh/index.ts';
-import { isConclusive } from '../run/choose-hosts.ts';
+import { isConclusive } from '../run/any-host.ts';
 import type { EventBody, Change, Diff } from '../run/events.ts';
 import { nameHost } from '../run/preview.ts';
 import { findHostState, type HostState, type RunState } from '../run/state.ts';

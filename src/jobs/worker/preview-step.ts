@@ -69,10 +69,6 @@ export async function previewStep(
     problems: [explainFailure(job, step, host, error)],
     isConclusive: false,
   }));
-  const { rank, ...facts } = PreviewFacts.parse(found?.facts ?? {});
-  // The rank only counts for a step with `onlyChanged`. Any other step runs on all of its hosts, so its preview must show them
-  // all.
-  const isRanked = 'onlyChanged' in step && step.onlyChanged === true;
   const nothing = { changes: [], diffs: [], problems: [], remarks: [], choices: {}, isUnreachable: false };
   return {
     ...nothing,
@@ -80,6 +76,6 @@ export async function previewStep(
     ...found,
     step: step.id,
     host,
-    facts: isRanked ? { ...facts, rank } : facts,
+    facts: PreviewFacts.parse(found?.facts ?? {}),
   };
 }

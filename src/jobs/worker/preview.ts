@@ -12,7 +12,6 @@ import {
   stageOfStep,
   type Step,
 } from '../../modules/contract/plan.ts';
-import { chooseHosts } from '../run/choose-hosts.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { leaveOutStages } from '../run/left-out.ts';
 import { findLeftOut, hasTouched, type NextAction } from '../run/next-action.ts';
@@ -131,16 +130,15 @@ export async function takePreview(
     const needed = hosts.filter((host) => made.chosen?.[step.id]?.hosts?.includes(host) ?? true);
     return queue.addAll(needed.map((host) => () => previewStep({ ...job, chosen: made.chosen }, step, host)));
   });
-  const candidates = (await Promise.all(previewing)).flat();
-  const chosen = chooseHosts(candidates);
+  const ofSteps = (await Promise.all(previewing)).flat();
   const [measurements, unreplicated] = await Promise.all([
-    previewMeasurements(job, candidates),
-    previewUnreplicated(job, chosen),
+    previewMeasurements(job, ofSteps),
+    previewUnreplicated(job, ofSteps),
   ]);
   // Previews that we aborted ourselves say nothing about their hosts.
   job.signal.throwIfAborted();
 
-  const previews = [...chosen, ...measurements];
+  const previews = [...ofSteps, ...measurements];
   const { changes, problems, leftOut } = leaveOutStages(state, {
     changes: [...listPreviousChanges(state, stage), ...previews.flatMap((one) => one.changes), ...unreplicated],
     problems: [...refusals, ...sortProblems(previews)],

@@ -23,8 +23,6 @@ export const PreviewFacts = z
     reboots: Flag,
     /** A deploy has found its node out of service, so the module's checks must say whether a deploy can help. */
     'out-of-service': Flag,
-    /** Any one host can make the change, and the host with the lowest rank is chosen. */
-    rank: z.string().transform(Number),
     /** The script's refusal ends the run instead of pausing it. */
     final: Flag,
   })

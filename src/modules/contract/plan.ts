@@ -54,10 +54,7 @@ const WorkBase = StepBase.extend({
   undoes: z.string().optional(),
   /** If the step fails, the run reports the failure and goes on. */
   mayFail: z.boolean().optional(),
-  /**
-   * The step skips hosts for which the approved preview shows no change, so no other host can become its target meanwhile.
-   * If hosts report the fact `rank`, the preview shows only one of them: see `chooseHosts`.
-   */
+  /** The step skips hosts for which the approved preview shows no change, so no other host can become its target meanwhile. */
   onlyChanged: z.boolean().optional(),
 });
 

@@ -1,5 +1,7 @@
 import * as z from 'zod';
 import type { HostReport } from '../contract/checks.ts';
+import type { Refusal } from '../contract/module.ts';
+import type { Choice } from '../contract/plan.ts';
 import { DISK } from '../shared/disk.ts';
 import { flag, groups, readReports, text, wholeNumber } from '../shared/facts.ts';
 import type { Site } from '../shared/roles.ts';
@@ -12,6 +14,8 @@ const Node = z.object({
   /** Status of its Ready condition: True, False or Unknown. */
   ready: text,
   reason: text,
+  /** When its Ready condition has last changed, as an ISO time. */
+  since: text.default(''),
   master: flag(),
   cordoned: flag(),
   /** Its pressure conditions that are True, joined by `+`, or `none`. */
@@ -88,3 +92,19 @@ export function readCluster(site: Site<'servers' | 'workers'>, reports: readonly
 }
 
 export type Cluster = ReturnType<typeof readCluster>;
+
+/**
+ * Chooses the master that a failover or drill takes out. That is the master that has been Ready for the longest time, so that
+ * repeated failovers test different masters. It is never the first master, because that one sends the test writes.
+ */
+export function chooseForFailover({ isKubeadm, apis }: Cluster): Choice | Refusal {
+  if (isKubeadm) {
+    const reason = 'This cluster was set up with kubeadm, and KeyBuzz can only fail over K3s.';
+    return { reason, fix: 'Take the master out by hand.' };
+  }
+  const others = apis.slice(1).map(({ host }) => host.name);
+  const nodes = apis.find(({ known }) => known.nodes !== undefined)?.known.nodes ?? [];
+  const [oldest] = nodes.filter(({ name }) => others.includes(name)).sort((a, b) => a.since.localeCompare(b.since));
+  if (oldest !== undefined) return { hosts: [oldest.name] };
+  return { reason: 'The K3s API lists no master that could be taken out.', fix: 'Type `status k3s` to see all checks.' };
+}

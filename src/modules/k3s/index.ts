@@ -6,7 +6,7 @@ import { SERVER_COUNT } from '../shared/roles.ts';
 import { ROLLING, TEST } from '../shared/steps.ts';
 import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
-import { readCluster } from './cluster.ts';
+import { chooseForFailover, readCluster } from './cluster.ts';
 import { INGRESS_NAMESPACE, PORTS, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 import { MANIFESTS } from './manifests.ts';
 import { assertRoomForNodes, testPorts } from './networks.ts';
@@ -144,6 +144,7 @@ export const k3s = defineCluster({
   ],
 
   node: {
+    choose: chooseForFailover,
     endpoints: ({ servers }) => withAddresses(servers, PORTS.api),
     // The first master, which is never taken out.
     probeHost: ({ servers }) => servers[0],

@@ -67,7 +67,7 @@ export const mariadb = defineCluster({
   traces: ['3306', ...MARIADB.units, DATA],
   adoption: { ports: { servers: ['3306'] }, canFailOver: true },
   repairs: REPAIRS,
-  choices: { deploy: chooseForDeploy, failover: chooseForFailover },
+  choices: { deploy: chooseForDeploy },
   backups: listBackupSources,
 
   // If no node runs, the only one that may bootstraps the cluster. The others then join, or restart with a new configuration.
@@ -134,7 +134,7 @@ export const mariadb = defineCluster({
   ],
 
   node: {
-    choice: 'failover',
+    choose: chooseForFailover,
     endpoints: ({ servers }) => withAddresses(servers, PORT),
     // A node that is stopped cleanly leaves at once. A killed one is dropped after 2 s, or Galera's default of 5 s if adopted.
     outageSeconds: { failover: 3, drill: 10 },

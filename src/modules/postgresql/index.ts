@@ -101,7 +101,7 @@ export const postgresql = defineCluster({
   ],
   checks: CHECKS,
   read: readCluster,
-  choices: { deploy: chooseForDeploy, failover: chooseForFailover, promotion: choosePromotion },
+  choices: { deploy: chooseForDeploy, promotion: choosePromotion },
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },
@@ -156,7 +156,7 @@ export const postgresql = defineCluster({
 
   node: {
     endpoints: listEndpoints,
-    choice: 'failover',
+    choose: chooseForFailover,
     // A killed primary's lock lasts for ttl (20 s; Patroni's default of 30 s if adopted), then come the election and HAProxy's check.
     outageSeconds: { failover: 10, drill: 35 },
     titles: {

@@ -52,7 +52,6 @@ export const proxysql = defineCluster({
   status: ({ proxies }) => [{ script: 'status-proxy.sh', on: proxies, timeoutSeconds: 60 }],
   checks: CHECKS,
   read: readCluster,
-  choices: { failover: chooseWriter },
   service: {
     facts: [
       { label: 'Proxies', check: 'entry', counts: 'working' },
@@ -101,7 +100,7 @@ export const proxysql = defineCluster({
   ],
 
   node: {
-    choice: 'failover',
+    choose: chooseWriter,
     endpoints: ({ proxies }) => withAddresses(proxies, PORT),
     outageSeconds: { failover: 5, drill: 10 },
     titles: {

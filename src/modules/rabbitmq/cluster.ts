@@ -2,6 +2,8 @@ import * as z from 'zod';
 import { listNames } from '../../core/text.ts';
 import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
+import type { Refusal } from '../contract/module.ts';
+import type { Choice } from '../contract/plan.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, fail, unknown, type Finding } from '../shared/findings.ts';
@@ -79,6 +81,8 @@ const SERVER = {
     'queues.stopped': flag().optional(),
     /** The fullest queues of each kind, and how many have no statistics. */
     'queues.backlog': json(z.object({ largest: Queues, unconsumed: Queues, dead: Queues, uncounted: z.number() })),
+    /** The host that leads the first quorum queue, by virtual host and name. It is missing without any queue. */
+    'queues.first-leader': text.optional(),
     /** Missing without any queue. */
     'queues.leaders': groups(z.object({ host: text, leads: wholeNumber })).optional(),
   },
@@ -237,4 +241,15 @@ export function readCluster(
     proxies: entries,
     disks: readReports(DISK, servers, reports),
   };
+}
+
+/**
+ * Chooses the node that a failover or drill takes out. That is the leader of the first quorum queue, so that the next failover
+ * takes another node. Without such a queue, it is the last node.
+ */
+export function chooseForFailover({ servers }: Cluster): Choice | Refusal {
+  const view = servers.find(({ known }) => known['queues.count'] !== undefined);
+  const node = servers.find(({ label }) => label === view?.known['queues.first-leader']) ?? servers.at(-1);
+  if (view !== undefined && node !== undefined) return { hosts: [node.host.name] };
+  return { reason: 'No RabbitMQ node has reported its queues.', fix: 'Type `status rabbitmq` to see all checks.' };
 }

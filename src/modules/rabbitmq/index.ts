@@ -4,7 +4,7 @@ import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
-import { readCluster } from './cluster.ts';
+import { chooseForFailover, readCluster } from './cluster.ts';
 import { START_ALL } from './repairs.ts';
 
 /** An adopted cluster has one user, for both applications and monitoring. */
@@ -121,6 +121,7 @@ export const rabbitmq = defineCluster({
   ],
 
   node: {
+    choose: chooseForFailover,
     endpoints: ({ proxies }) => withAddresses(proxies),
     outageSeconds: { failover: 10, drill: 10 },
     titles: {

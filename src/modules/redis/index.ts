@@ -101,7 +101,7 @@ export const redis = defineCluster({
   checks: CHECKS,
   read: readCluster,
   repairs: [REBUILD, START_ALL],
-  choices: { deploy: chooseForDeploy, failover: chooseForFailover },
+  choices: { deploy: chooseForDeploy },
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },
@@ -182,7 +182,7 @@ export const redis = defineCluster({
 
   node: {
     endpoints: ({ proxies }) => withAddresses(proxies),
-    choice: 'failover',
+    choose: chooseForFailover,
     // A node with much data takes minutes to load it. The test writes end after 900 s.
     timeoutSeconds: { leave: 120, rejoin: 900 },
     outageSeconds: { failover: 2, drill: 10 },

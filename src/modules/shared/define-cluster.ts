@@ -2,19 +2,19 @@ import { findOrchestrator, type Host } from '../../inventory/index.ts';
 import { listGating } from '../contract/checks.ts';
 import type { Module, Restarted, Role } from '../contract/module.ts';
 import type { Inputs } from '../contract/plan.ts';
-import { defineModule, type Definition, type Tasks } from './define-module.ts';
+import { defineModule, type Choose, type Definition, type Tasks } from './define-module.ts';
 import { clusterInputs } from './inputs.ts';
 import { findProbeHost, listMembers, type Site } from './roles.ts';
 import { checksStep, type ScriptTask, type Task } from './steps.ts';
 
 /** How a cluster loses a node and gets it back: in a failover, drill, restart or reboot. See scripts/lib/life-cycle.sh. */
-export interface NodeLifeCycle<R extends string> {
+export interface NodeLifeCycle<R extends string, State = never> {
   /** `name=address` of each endpoint that the test writes go through. */
   endpoints: (site: Site<R>) => string[];
   /** The host that sends them; default: the orchestrator. */
   probeHost?: (site: Site<R>) => Host;
-  /** The name of the module's choice of the node that a failover or drill takes out. Without it, the hosts report a rank. */
-  choice?: string;
+  /** Chooses the one host whose node a failover or drill takes out. */
+  choose: Choose<State>;
   /** Longest acceptable time without an acknowledged write. More is a warning, more than 60 s a failure. */
   outageSeconds: { failover: number; drill: number };
   titles: { failover: string; drill: string; rejoin: string };
@@ -38,7 +38,7 @@ export interface ClusterDefinition<R extends string, State> extends Definition<R
   /** Afterwards all checks must pass. */
   validate?: Tasks<R>;
   /** With it, the module has the operations `failover` and `drill`, and needs a scripts/lib/node.sh. */
-  node?: NodeLifeCycle<R>;
+  node?: NodeLifeCycle<R, NoInfer<State>>;
   remove?: Tasks<R>;
 }
 
@@ -89,7 +89,7 @@ function failoverTasks<R extends string>(
       inputs,
       timeoutSeconds: timeoutSeconds.leave,
       onlyChanged: true,
-      ...(node.choice !== undefined && { choice: node.choice }),
+      choice: 'failover',
     };
     const rejoin: ScriptTask = {
       id: 'recover',
@@ -103,7 +103,7 @@ function failoverTasks<R extends string>(
     const after = checksStep('after', 'Wait until the cluster is healthy', must, 120);
     return [
       checksStep('before', 'Preflight checks', must, 0),
-      probe.start,
+      { ...probe.start, choice: 'probe' },
       leave,
       rejoin,
       ...(isDrill ? (node.moreDrills?.(site) ?? []) : []),
@@ -157,6 +157,14 @@ function restartTasks<R extends string>(
   return { leave: [measure(probe.start), leave], rejoin: [rejoin, measure(probe.stop)] };
 }
 
+/** Turns the choice of a node into the input LEAVING of the test writes, which can then aim at that node. */
+function tellProbe<State>(choose: Choose<State>): Choose<State> {
+  return (state) => {
+    const choice = choose(state, []);
+    return 'reason' in choice ? choice : { inputs: { LEAVING: choice.hosts?.[0] ?? '' } };
+  };
+}
+
 /** Makes a module of a cluster's definition. It requires `base`, and its scripts also get the inputs of `clusterInputs`. */
 export function defineCluster<R extends string, State>(cluster: ClusterDefinition<R | 'servers', State>): Module {
   const { deploy, verifySeconds = 60, validate, node, remove, ...definition } = cluster;
@@ -166,6 +174,7 @@ export function defineCluster<R extends string, State>(cluster: ClusterDefinitio
     requires: ['base'],
     ...definition,
     ...(node && {
+      choices: { ...cluster.choices, failover: node.choose, probe: tellProbe(node.choose) },
       leave: (site, restarted) => restartTasks(cluster, node, site, restarted).leave,
       rejoin: (site, restarted) => restartTasks(cluster, node, site, restarted).rejoin,
     }),

@@ -15,6 +15,9 @@ import { checksStep, expandScript, expandTask, type HostScript, type Task } from
 /** Returns a module's tasks for a command, in order. `host` is the host that the command names, if any. */
 export type Tasks<R extends string> = (site: Site<R>, host?: string) => Task[];
 
+/** Compares the hosts, and makes a choice for a task. `hosts` are the names of that task's hosts. */
+export type Choose<State> = (state: State, hosts: readonly string[]) => Choice | Refusal;
+
 type Derived =
   | 'roles'
   | 'hosts'
@@ -49,8 +52,8 @@ export interface Definition<R extends string, State>
   operations?: Readonly<Record<string, Tasks<R>>>;
   /** A module with repairs also gets the operation `repair`, whether it is deployed or adopted. */
   repairs?: readonly Repair<NoInfer<R>, NoInfer<State>>[];
-  /** The decisions that compare hosts, by name. A task names one in its field `choice`, and `hosts` are that task's. */
-  choices?: Readonly<Record<string, (state: NoInfer<State>, hosts: readonly string[]) => Choice | Refusal>>;
+  /** The decisions that compare hosts, by name. A task names one in its field `choice`. */
+  choices?: Readonly<Record<string, Choose<NoInfer<State>>>>;
   /** A module with this field also gets the operations `adopt` and `adopt --undo`. */
   adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
   leave?: (site: Site<R>, restarted: Restarted) => Task[];
@@ -133,7 +136,7 @@ function withClusterPorts(module: Module): Module {
 }
 
 /** Returns the choice with this name. Throws DefectError if a task names a choice that its module doesn't have. */
-function getChoice<Choose>(choices: Readonly<Record<string, Choose>>, name: string): Choose {
+function getChoice<State>(choices: Readonly<Record<string, Choose<State>>>, name: string): Choose<State> {
   const choose = choices[name];
   if (choose !== undefined) return choose;
   throw new DefectError(`The module has no choice named ${name}.`, {

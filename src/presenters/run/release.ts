@@ -1,5 +1,5 @@
 import { capitalise, count, formatDuration, listNames } from '../../core/text.ts';
-import { readFacts } from '../../jobs/run/choose-hosts.ts';
+import { readFacts } from '../../jobs/run/any-host.ts';
 import { hasTouched, isFailedOrUnknown } from '../../jobs/run/next-action.ts';
 import { hasReachedGoal } from '../../jobs/run/rollback.ts';
 import { measured } from '../../jobs/run/results.ts';

@@ -9,7 +9,7 @@ const FILE = `/etc/systemd/system/${UNIT}`;
 
 /** The search for the primary and the wait for the next one are faked; units, systemd and SIGKILL are real. */
 const PLAYED = `
-node_rank() { RANK=0; }
+node_confirm_choice() { :; }
 node_can_leave() { :; }
 node_before_stop() { :; }
 node_replaced() { fact awaited yes; }

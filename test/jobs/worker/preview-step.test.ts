@@ -35,12 +35,6 @@ describe('the preview of a step', () => {
     });
   });
 
-  it("ignores a host's rank unless the step skips unchosen hosts, so that no host can hide the changes of others", async () => {
-    const ranked = () => Promise.resolve({ facts: { rank: '0' } });
-    expect((await preview(STEP, ranked)).facts.rank).toBeUndefined();
-    expect((await preview({ ...STEP, onlyChanged: true }, ranked)).facts.rank).toBe(0);
-  });
-
   it.each([
     ['of an unknown kind', { kind: 'teleport' }],
     ['that lacks a field of its kind', { kind: 'force-unlock' }],

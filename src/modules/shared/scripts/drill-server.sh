@@ -1,13 +1,12 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh services.sh life-cycle.sh node.sh
 #
-# Purpose: if this host has the chosen node, kill it without warning and wait until the others serve.
+# Purpose: kill this host's node without warning, and wait until the other nodes serve. The worker has chosen the node.
 # Changes: a drop-in in /run keeps systemd from restarting it, until recover-server.sh brings it back.
 # Not safe to repeat: it kills a node each time.
 
 main() {
-  report_rank
-  if [[ -z $RANK ]]; then return 0; fi
+  node_confirm_choice
   node_can_leave
   require_service "$NODE_PORT"
   change node "$SERVICE" "killed (SIGKILL), started again once the others have taken over$CAVEAT"

@@ -12,34 +12,10 @@ TAKEOVER_SECONDS=120
 # Exists while the node is cordoned by us.
 DRAINED_FILE=$K3S_HOME/drained-$NODE
 
-# choose_master: sets CHOSEN to the master that has been Ready longest, so that failovers rotate. Never the first, which runs the
-# write probe.
-choose_master() {
-  local groups='' member since oldest=''
-  CHOSEN=''
-  if [[ $DISTRIBUTION == kubeadm ]]; then
-    refuse "This cluster was set up with kubeadm, and KeyBuzz can only fail over K3s." "Take the master out by hand."
-  fi
-  for member in "${SERVERS[@]}"; do
-    if groups=$(list_nodes "${member#*=}"); then break; fi
-  done
-  if [[ -z $groups ]]; then refuse "The K3s API is not responding on any master." "Run status k3s to find the cause."; fi
-  for member in "${SERVERS[@]:1}"; do
-    since=$(node_field "$groups" "${member%%=*}" since)
-    if [[ -n $since && (-z $oldest || $since < $oldest) ]]; then CHOSEN=${member%%=*} oldest=$since; fi
-  done
-  if [[ -z $CHOSEN ]]; then refuse "The other masters are not in the cluster." "Run status k3s to find the cause."; fi
-}
-
 # is_ready <groups> <name of a node>: it is Ready, and an etcd voter if it is a master. Only K3s reports the latter.
 is_ready() {
   [[ $(node_field "$1" "$2" ready) == True ]] &&
     [[ $DISTRIBUTION != k3s || $(node_field "$1" "$2" master) != yes || $(node_field "$1" "$2" voter) == True ]]
-}
-
-node_rank() {
-  choose_master
-  if [[ $CHOSEN == "$HOST" ]]; then RANK=0; else RANK=1; fi
 }
 
 node_is_ready() {
@@ -82,8 +58,6 @@ node_leave() {
   touch "$DRAINED_FILE"
   drain_node "$NODE"
 }
-
-node_before_stop() { :; }
 
 # The API of every other master is ready, so etcd has its majority. Pods that were not drained move once the node is not Ready.
 node_replaced() {

@@ -11,9 +11,6 @@ FAILOVER_STOPS=true
 # The other nodes drop a node once it has been silent for evs.suspect_timeout.
 TAKEOVER_SECONDS=60
 
-# The worker has chosen this node, so there are no ranks to compare.
-node_rank() { RANK=0; }
-
 node_serves() { run_python life_cycle.serves; }
 
 node_can_leave() {

@@ -10,9 +10,6 @@ NODE_PORT=$API_PORT
 FAILOVER_STOPS=true
 TAKEOVER_SECONDS=60
 
-# The last node by name, so the hosts need not agree first.
-node_rank() { if [[ $HOST == "${SERVERS[-1]%%=*}" ]]; then RANK=0; fi; }
-
 node_serves() {
   require_s3_user
   sees_all_drives "$ADDRESS"
@@ -27,11 +24,6 @@ node_can_leave() {
       "Bring the other nodes and drives back first. See the check drives of minio."
   fi
 }
-
-# Every node accepts every request.
-node_leave() { :; }
-
-node_before_stop() { :; }
 
 # Every other node accepts reads and writes.
 node_replaced() {

@@ -11,20 +11,11 @@ FAILOVER_STOPS=false
 # The primary's lock lasts for Patroni's `ttl` after it was last renewed.
 TAKEOVER_SECONDS=60
 
-# The worker has chosen this node, so there are no ranks to compare.
-node_rank() {
-  run_python life_cycle.require_lead
-  RANK=0
-}
+node_confirm_choice() { run_python life_cycle.require_lead; }
 
 node_serves() { node_healthy; }
 
-# The checks that gate a failover show whether the replicas can take over.
-node_can_leave() { :; }
-
 node_leave() { run_python life_cycle.leave "${PROXY_ADDRESSES[@]}"; }
-
-node_before_stop() { :; }
 
 node_replaced() { run_python life_cycle.report_successor; }
 

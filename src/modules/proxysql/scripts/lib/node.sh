@@ -10,9 +10,6 @@ NODE_PORT=$MARIADB_PORT
 FAILOVER_STOPS=false
 TAKEOVER_SECONDS=60
 
-# The worker has chosen this node, so there are no ranks to compare.
-node_rank() { RANK=0; }
-
 node_serves() { run_python writer.serves "${PROXY_ADDRESSES[@]}"; }
 
 node_can_leave() { run_python writer.require_lead "${PROXY_ADDRESSES[@]}"; }

@@ -130,6 +130,8 @@ def report_queues(body, server_count):
         fact("queues.lost", json.dumps(lost[:NAMED_QUEUES_MAX]))
     if named := short or few:
         fact("queues.named", ", ".join(named[:NAMED_QUEUES_MAX]))
+    if quorum:
+        fact("queues.first-leader", parse_host(quorum[0].get("leader")))
     if leaders := Counter(parse_host(queue.get("leader")) for queue in quorum):
         fact("queues.leaders", " ".join(f"host={host},leads={count}" for host, count in sorted(leaders.items())))
 

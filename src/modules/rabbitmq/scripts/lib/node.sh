@@ -11,11 +11,6 @@ FAILOVER_STOPS=true
 # Requests of the other nodes to a killed one have to time out first.
 TAKEOVER_SECONDS=90
 
-node_rank() {
-  choose_node
-  if [[ $CHOSEN == "$HOST" ]]; then RANK=0; else RANK=1; fi
-}
-
 node_serves() {
   node_healthy || return 1
   # Spares the slow test, unless some replica is missing.
@@ -35,8 +30,6 @@ node_leave() {
   run_cli rabbitmq-upgrade --timeout 60 await_online_quorum_plus_one
   run_cli rabbitmq-upgrade drain
 }
-
-node_before_stop() { :; }
 
 # Another node responds, sees this node down, and every queue has a leader elsewhere.
 node_replaced() {

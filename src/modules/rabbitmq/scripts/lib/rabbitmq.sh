@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # needs: http.sh cluster.py
 #
-# Purpose: talk to RabbitMQ's management API, and choose the node for a failover or drill.
+# Purpose: talk to RabbitMQ's management API.
 
 AMQP_PORT=5672
 API_PORT=15672
@@ -38,31 +38,6 @@ ask_api() {
 }
 
 QUEUES_PATH='/queues?disable_stats=true&columns=vhost,name,type,leader,members,online,node,exclusive,auto_delete'
-
-# choose_node: sets CHOSEN to the name of the node to fail over: the leader of the first quorum queue by virtual host
-# and name. So every node chooses the same one, and the next failover takes another. Without a queue it is the last
-# node.
-choose_node() {
-  local address leaders
-  CHOSEN=${SERVERS[-1]%%=*}
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    ask_api "$address" "$QUEUES_PATH"
-    if [[ $API_STATE != answers ]]; then continue; fi
-    leaders=$(run_python cluster.print_leaders <<<"$BODY")
-    if is_node "${leaders%%$'\n'*}"; then CHOSEN=${leaders%%$'\n'*}; fi
-    return 0
-  done
-  refuse "Could not query RabbitMQ on any node ($API_STATE)." "See nodes-agree in status rabbitmq."
-}
-
-# is_node <name>
-is_node() {
-  local node
-  for node in "${SERVERS[@]}"; do
-    if [[ ${node%%=*} == "$1" ]]; then return 0; fi
-  done
-  return 1
-}
 
 # running_nodes <address>: the hosts whose nodes run, as seen by that node, one per line. Fails when it does not answer.
 running_nodes() {

@@ -10,11 +10,7 @@ NODE_PORT=$REDIS_PORT
 FAILOVER_STOPS=false
 TAKEOVER_SECONDS=60
 
-# The worker has chosen this node, so there are no ranks to compare.
-node_rank() {
-  run_python life_cycle.require_lead "$ADDRESS" "${SERVER_ADDRESSES[@]}"
-  RANK=0
-}
+node_confirm_choice() { run_python life_cycle.require_lead "$ADDRESS" "${SERVER_ADDRESSES[@]}"; }
 
 node_serves() { ask_redis "$ADDRESS" PING >/dev/null; }
 

@@ -8,24 +8,23 @@
 #   NODE_PORT         a port of the node's service
 #   FAILOVER_STOPS    true if the cluster has no primary to move, so that a failover stops a node
 #   TAKEOVER_SECONDS  how long the others may take to replace it
-# and defines
-#   node_rank         sets RANK to a number if it is a candidate for a failover or drill; the lowest is chosen
-#   node_serves       true if it responds and works in the cluster
-#   node_can_leave    refuses if the cluster can't spare it now; may set CAVEAT, which the approver of its stop must know
-#   node_leave        switches over or drains, and prints that as a change; nothing on a replica. For a change of the kind
-#                     `primary` or `writer`, the worker requires the checks that gate a failover
-#   node_before_stop  whatever else has to happen before it stops
-#   node_replaced     true once the others serve without it
-#   node_rejoin       starts, revives or uncordons it, and waits until it is in sync
+# and defines these functions. Those with a * are optional.
+#   node_confirm_choice*  refuses if the reason why the worker has chosen this node for a failover or drill no longer holds
+#   node_serves           succeeds if the node responds and works in the cluster
+#   node_can_leave*       refuses if the cluster can't spare the node now. It may set CAVEAT, which the approver must know
+#   node_leave*           switches over or drains, and prints that as a change. It does nothing on a replica. For a change of
+#                         the kind `primary` or `writer`, the worker requires the checks that gate a failover
+#   node_before_stop*     does whatever else has to happen before the node stops
+#   node_replaced         succeeds once the other nodes serve without this one
+#   node_rejoin           starts, revives or uncordons the node, and waits until it is in sync
 
 LEFT_FILE=/var/lib/keybuzz/$MODULE.$NODE.left
-RANK='' CAVEAT=''
+CAVEAT=''
 
-# report_rank: of the hosts that report one, the worker shows that with the lowest rank in the plan, and changes only that.
-report_rank() {
-  node_rank
-  fact_if_set rank "$RANK"
-}
+node_confirm_choice() { :; }
+node_can_leave() { :; }
+node_leave() { :; }
+node_before_stop() { :; }
 
 # expect_rejoin: call it before the node's first change. For a node that `leaves`, the plan names what only this node has.
 expect_rejoin() {
