@@ -168,7 +168,6 @@ function removeNode(call: Call): ScriptResult {
 
 /** Simulates the scripts of the k3s module. */
 export const K3S_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
-  'k3s/test-ports.sh': () => facts([['ports.blocked', 'none']]),
   [SERVER]: deployServer,
   [WORKER]: deployWorker,
   [CLUSTER]: deployCluster,

@@ -13,8 +13,7 @@ export const INGRESS_IMAGE =
 /** K3s uses this image for its own helpers, so most nodes already have it. */
 export const PROBE_IMAGE = 'rancher/mirrored-library-busybox:1.36.1';
 
-/** Ports between nodes (docs.k3s.io, "Requirements"): the API on masters, etcd between masters, the rest on every node. */
-export const PORTS = { api: '6443', etcd: ['2379', '2380'], everyNode: ['10250', '8472/udp'] } as const;
+export const API_PORT = 6443;
 
 /** Label of the nodes that run the ingress. */
 export const INGRESS_LABEL = 'keybuzz.io/ingress';

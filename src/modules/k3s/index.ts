@@ -7,9 +7,9 @@ import { ROLLING, TEST } from '../shared/steps.ts';
 import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { chooseForFailover, readCluster } from './cluster.ts';
-import { INGRESS_NAMESPACE, PORTS, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
+import { API_PORT, INGRESS_NAMESPACE, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 import { MANIFESTS } from './manifests.ts';
-import { assertRoomForNodes, testPorts } from './networks.ts';
+import { assertRoomForNodes } from './networks.ts';
 
 /** Flannel's VXLAN, which has no login, and the kubelet. */
 const NODE_PORTS = ['8472/udp from cluster', '10250 from cluster'] as const;
@@ -103,7 +103,6 @@ export const k3s = defineCluster({
     assertRoomForNodes(site);
     const [seed, ...others] = site.servers;
     return [
-      testPorts(site),
       { id: 'seed', title: 'Start the first master', script: 'deploy-server.sh', on: [seed], ...START, ...ROLLING },
       // One by one, so that etcd never has more learners than voters.
       { id: 'masters', title: 'Join the other masters', script: 'deploy-server.sh', on: others, ...START, ...ROLLING },
@@ -145,7 +144,7 @@ export const k3s = defineCluster({
 
   node: {
     choose: chooseForFailover,
-    endpoints: ({ servers }) => withAddresses(servers, PORTS.api),
+    endpoints: ({ servers }) => withAddresses(servers, API_PORT),
     // The first master, which is never taken out.
     probeHost: ({ servers }) => servers[0],
     // etcd elects a leader within a few seconds.

@@ -72,10 +72,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     const before = await real.starts(NODES, UNITS);
     const again = await command(real, 'deploy k3s');
     expect(describeOutcome(again)).toBe('ok: Nothing to change.');
-    // The ports are tested all the same.
-    const worked = (await real.events(again)).filter(
-      (event) => event.type === 'host.started' && event.step !== 'ports',
-    );
+    const worked = (await real.events(again)).filter((event) => event.type === 'host.started');
     expect(worked).toEqual([]);
     expect(await real.starts(NODES, UNITS)).toEqual(before);
   });
@@ -86,8 +83,8 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   ])('refuses another network for its %s', async (key, current) => {
     const inventory = loadInventory(real.buildEnvironment('worker').KEYBUZZ_INVENTORY ?? '');
     const platform = { ...inventory.platform, k3s: { ...inventory.platform.k3s, [key]: '10.50.0.0/16' } };
-    const step = planSteps(k3s, 'deploy', { ...inventory, platform })[1];
-    if (step?.kind !== 'script') throw new Error('The second step of a deploy is no longer a script.');
+    const step = planSteps(k3s, 'deploy', { ...inventory, platform })[0];
+    if (step?.kind !== 'script') throw new Error('The first step of a deploy is no longer a script.');
     const seed = { address: '10.0.0.100', script: step.script, inputs: step.work[0]?.inputs ?? {}, secrets: CANARIES };
     expect(await runScript(real.fleet, seed, 'check')).toEqual({
       exitCode: 69,

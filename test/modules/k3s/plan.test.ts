@@ -14,13 +14,12 @@ const listScripts = (verb: string): ScriptStep[] =>
   plan(verb).flatMap((step) => (step.kind === 'script' ? [step] : []));
 
 const withPlatform = (yaml: string) => ({ ...buildInventory(), platform: parsePlatform(yaml, 'platform.yaml') });
-const seedInputs = (yaml: string) => (plan('deploy', withPlatform(yaml))[1] as ScriptStep).work[0]?.inputs;
+const seedInputs = (yaml: string) => (plan('deploy', withPlatform(yaml))[0] as ScriptStep).work[0]?.inputs;
 
 describe('the plan of k3s', () => {
-  it('tests the ports, bootstraps one master, then joins the other masters one by one and the workers', () => {
-    expect(plan('deploy').map(({ id }) => id)).toEqual(['ports', 'seed', 'masters', 'workers', 'cluster', 'checks']);
-    const [ports, seed, masters, workers, cluster] = listScripts('deploy');
-    expect(ports).toMatchObject({ mode: 'read', risk: 'none', order: 'together' });
+  it('bootstraps one master, then joins the other masters one by one and the workers', () => {
+    expect(plan('deploy').map(({ id }) => id)).toEqual(['seed', 'masters', 'workers', 'cluster', 'checks']);
+    const [seed, masters, workers, cluster] = listScripts('deploy');
     expect(seed?.work.map(({ host }) => host)).toEqual(['k8s-master-01']);
     expect(masters).toMatchObject({ order: 'one-by-one', gateSeconds: 60 });
     expect(masters?.work.map(({ host }) => host)).toEqual(['k8s-master-02', 'k8s-master-03']);
@@ -40,15 +39,6 @@ describe('the plan of k3s', () => {
     });
     const versions = k3s.assess(withPlatform(yaml), healthy()).find(({ check }) => check === 'versions');
     expect(versions?.text).toBe('All nodes run v1.33.5+k3s1, but v1.34.1+k3s1 is pinned');
-  });
-
-  it('tests every port that the nodes need of each other', () => {
-    const work = listScripts('deploy')[0]?.work ?? [];
-    const peers = Object.fromEntries(work.map(({ host, inputs }) => [host, inputs.PEERS]));
-    expect(peers['k8s-master-01']).toContain('k8s-master-02=10.0.0.101=6443,2379,2380,10250,8472/udp');
-    expect(peers['k8s-worker-01']).toContain('k8s-master-02=10.0.0.101=6443,10250,8472/udp');
-    expect(peers['k8s-master-02']).toContain('k8s-worker-01=10.0.0.110=10250,8472/udp');
-    for (const { inputs } of work) expect(inputs.PEERS).toHaveLength(4);
   });
 
   it('gives the server token to masters only, and tokens to deploy scripts only', () => {
