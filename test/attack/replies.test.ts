@@ -24,11 +24,9 @@ describe('hostile replies and arguments', () => {
     expect(await attack(attacked)).toEqual([]);
   }, 600_000);
 
-  it.each([
-    ['postgresql/scripts/failover-server.sh', 'count > 0'],
-    ['postgresql/scripts/test-proxy.sh', 'seconds > 0'],
-  ])('would be evaluated by %s in `%s` without the check of numbers', async (name, calculation) => {
-    const script = unchecked(`modules/${name}`);
+  it('would be evaluated in a calculation without the check of numbers', async () => {
+    const calculation = 'seconds > 0';
+    const script = unchecked('modules/postgresql/scripts/test-proxy.sh');
     const file = script.files.findLast(({ text }) => text.includes(calculation));
     const lines = file?.text.split('\n') ?? [];
     const line = lines.findIndex((text) => text.includes(calculation)) + 1;

@@ -9,6 +9,7 @@ import { ALL_PLANS } from './all-plans.ts';
 import { Origins } from './evaluation/origins.ts';
 import { allScripts } from './evaluation/scripts.ts';
 import { stopped } from './mariadb/cluster.ts';
+import { patroniJson, withFaults as withPostgresqlFaults } from './postgresql/cluster.ts';
 import { withFaults } from './redis/cluster.ts';
 import { NODES, stop } from './redis/outages.ts';
 
@@ -22,12 +23,20 @@ const REPAIRABLE: Record<string, HostReport[]> = {
   'redis/repair-start.sh': withFaults(...NODES.map((host) => stop(host))),
 };
 
+const REPLICA = { 'patroni.patroni': patroniJson('db-slave-01', { timeline: 1, xlog: { received_location: 1 } }) };
+
+/** The same for each step whose choice is refused without reports. */
+const CHOOSABLE: Record<string, HostReport[]> = {
+  'postgresql/promote-server.sh': withPostgresqlFaults(['db-slave-01', REPLICA]),
+};
+
 /** Returns the inputs that the worker's choice adds to a step. */
-function listChosenInputs({ script, choice }: Pick<ScriptStep, 'script' | 'choice'>): Inputs | undefined {
+function listChosenInputs({ script, choice, work }: ScriptStep): Inputs | undefined {
   const module = MODULES.find(({ name }) => script.startsWith(`${name}/`));
   const reports = REPAIRABLE[script];
   if (reports !== undefined) return module?.chooseRepair?.(inventory, reports, '')?.choice?.inputs;
-  const chosen = choice === undefined ? undefined : module?.choose?.(inventory, [], choice);
+  const hosts = work.map(({ host }) => host);
+  const chosen = choice === undefined ? undefined : module?.choose?.(inventory, CHOOSABLE[script] ?? [], choice, hosts);
   return chosen !== undefined && 'inputs' in chosen ? chosen.inputs : undefined;
 }
 

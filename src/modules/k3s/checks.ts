@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
+import { currentSettingsCheck, eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { compareVersions, attempt, cause, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -337,5 +337,6 @@ export const CHECKS: Check<Cluster>[] = [
   certificates,
   snapshots,
   versions,
+  currentSettingsCheck('K3s', 'k3s'),
   room,
 ];

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { HostReport } from '../contract/checks.ts';
 import type { Refusal } from '../contract/module.ts';
 import type { Choice } from '../contract/plan.ts';
+import { LATER_RESTART } from '../shared/checks.ts';
 import { DISK } from '../shared/disk.ts';
 import { flag, groups, readReports, text, wholeNumber } from '../shared/facts.ts';
 import type { Site } from '../shared/roles.ts';
@@ -84,6 +85,7 @@ export function readCluster(site: Site<'servers' | 'workers'>, reports: readonly
         ? []
         : readReports(ETCD, site.servers, reports),
     disks: readReports(DISK, [...site.servers, ...site.workers], reports),
+    restarts: readReports(LATER_RESTART, [...site.servers, ...site.workers], reports),
     isKubeadm,
     /** Someone else set it up, so it has none of what `deploy k3s` adds. */
     isForeign: isKubeadm || (distributions.includes('k3s') && !isOurs),
@@ -106,5 +108,8 @@ export function chooseForFailover({ isKubeadm, apis }: Cluster): Choice | Refusa
   const nodes = apis.find(({ known }) => known.nodes !== undefined)?.known.nodes ?? [];
   const [oldest] = nodes.filter(({ name }) => others.includes(name)).sort((a, b) => a.since.localeCompare(b.since));
   if (oldest !== undefined) return { hosts: [oldest.name] };
-  return { reason: 'The K3s API lists no master that could be taken out.', fix: 'Type `status k3s` to see all checks.' };
+  return {
+    reason: 'The K3s API lists no master that could be taken out.',
+    fix: 'Type `status k3s` to see all checks.',
+  };
 }

@@ -140,7 +140,7 @@ export const minio = defineCluster({
 
   node: {
     // All nodes do the same work, so any node will do.
-    choose: (_, hosts) => ({ hosts: hosts.slice(-1) }),
+    choose: ({ servers }) => ({ hosts: servers.slice(-1).map(({ host }) => host.name) }),
     endpoints: ({ servers, platform }) => [...withAddresses(servers, API_PORT), `s3=${s3Host(platform)}:${API_PORT}`],
     outageSeconds: { failover: 5, drill: 10 },
     titles: {

@@ -1,5 +1,5 @@
 import { count, listNames } from '../../core/text.ts';
-import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
+import { currentSettingsCheck, eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { compareVersions, attempt, cause, fail, warn, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -289,6 +289,7 @@ export const CHECKS: Check<Cluster>[] = [
       };
     },
   },
+  currentSettingsCheck('RabbitMQ', 'rabbitmq'),
   // rabbitmq.com/docs/disk-alarms.
   diskCheck('RabbitMQ'),
 ];

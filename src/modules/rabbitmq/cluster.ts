@@ -4,6 +4,7 @@ import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
 import type { Refusal } from '../contract/module.ts';
 import type { Choice } from '../contract/plan.ts';
+import { LATER_RESTART, type RestartReport } from '../shared/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, fail, unknown, type Finding } from '../shared/findings.ts';
@@ -112,6 +113,7 @@ export interface Cluster {
   servers: Server[];
   proxies: Haproxy[];
   disks: DiskReport[];
+  restarts: RestartReport[];
 }
 
 function readServer(host: Host, reports: readonly HostReport[]): Server {
@@ -240,6 +242,7 @@ export function readCluster(
     })),
     proxies: entries,
     disks: readReports(DISK, servers, reports),
+    restarts: readReports(LATER_RESTART, servers, reports),
   };
 }
 

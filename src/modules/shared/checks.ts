@@ -1,6 +1,6 @@
 import type { CheckResult, CheckSpec, Count } from '../contract/checks.ts';
-import type { Report } from './facts.ts';
-import { attempt, MissingFact, toCheckResult, type Assessment, type Finding, type Findings } from './findings.ts';
+import { text, type Report, type ReportOn } from './facts.ts';
+import { attempt, MissingFact, toCheckResult, warn, type Assessment, type Finding, type Findings } from './findings.ts';
 
 /** A check with the function that answers it. `State` is what its module reads from the hosts' answers. */
 export interface Check<State> extends CheckSpec {
@@ -73,5 +73,27 @@ export function matchNodes<Node extends Pick<Report<unknown>, 'host'>, Entry>(
     ours,
     outsiders: listed.filter((entry) => !ours.includes(entry)),
     missing: nodes.filter((node) => !ours.some((entry) => isSame(node, entry))).map(({ host }) => host.name),
+  };
+}
+
+/** `report_later_restart` in scripts/lib/system.sh reports a unit that has not been restarted since a deploy changed its files. */
+export const LATER_RESTART = { facts: { 'restart-needed': text.optional() } };
+
+export type RestartReport = ReportOn<typeof LATER_RESTART>;
+
+/** Returns the check `current-settings`, for a module whose deploy never restarts a running node. */
+export function currentSettingsCheck(service: string, module: string): Check<{ restarts: RestartReport[] }> {
+  const test = ({ label, facts }: RestartReport) =>
+    facts['restart-needed'] !== undefined && {
+      ...warn(`${service} on ${label} still runs with the files from before the last deploy`),
+      fix: `Type \`restart ${module}\`.`,
+    };
+  return {
+    id: 'current-settings',
+    title: 'No node needs a restart',
+    failure: `${service} needs a restart to apply a deploy`,
+    criterion: 'each node has been restarted since a deploy last changed its files; otherwise it is a warning',
+    isBeyondDeploy: true,
+    assess: ({ restarts }) => testEach(restarts, test),
   };
 }

@@ -1,7 +1,7 @@
 import { findOrchestrator, type Host } from '../../inventory/index.ts';
 import { listGating } from '../contract/checks.ts';
-import type { Module, Restarted, Role } from '../contract/module.ts';
-import type { Inputs } from '../contract/plan.ts';
+import type { Module, Refusal, Restarted, Role } from '../contract/module.ts';
+import type { Choice, Inputs } from '../contract/plan.ts';
 import { defineModule, type Choose, type Definition, type Tasks } from './define-module.ts';
 import { clusterInputs } from './inputs.ts';
 import { findProbeHost, listMembers, type Site } from './roles.ts';
@@ -14,7 +14,7 @@ export interface NodeLifeCycle<R extends string, State = never> {
   /** The host that sends them; default: the orchestrator. */
   probeHost?: (site: Site<R>) => Host;
   /** Chooses the one host whose node a failover or drill takes out. */
-  choose: Choose<State>;
+  choose: (state: State) => Choice | Refusal;
   /** Longest acceptable time without an acknowledged write. More is a warning, more than 60 s a failure. */
   outageSeconds: { failover: number; drill: number };
   titles: { failover: string; drill: string; rejoin: string };
@@ -158,9 +158,9 @@ function restartTasks<R extends string>(
 }
 
 /** Turns the choice of a node into the input LEAVING of the test writes, which can then aim at that node. */
-function tellProbe<State>(choose: Choose<State>): Choose<State> {
+function tellProbe<State>(choose: (state: State) => Choice | Refusal): Choose<State> {
   return (state) => {
-    const choice = choose(state, []);
+    const choice = choose(state);
     return 'reason' in choice ? choice : { inputs: { LEAVING: choice.hosts?.[0] ?? '' } };
   };
 }

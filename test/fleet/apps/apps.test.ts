@@ -37,7 +37,7 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
   });
 
   it('finds the cluster that kubeadm set up healthy, and refuses to kill one of its masters', async () => {
-    expect((await real.attempt('validate k3s')).outcome).toBe('ok: 10 pass, 1 warn');
+    expect((await real.attempt('validate k3s')).outcome).toBe('ok: 11 pass, 1 warn');
     expect((await real.attempt('drill k3s')).outcome).toContain('KeyBuzz can only fail over K3s');
   });
 

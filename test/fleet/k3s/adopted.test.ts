@@ -10,7 +10,7 @@ import { shell } from '../shell.ts';
 import { quoted } from '../shell.ts';
 import { MASTERS, NODES, UNITS } from './cluster.ts';
 
-const HEALTHY = 'ok: 10 pass, 1 warn';
+const HEALTHY = 'ok: 11 pass, 1 warn';
 const PROGRAM = readFileSync(join(import.meta.dirname, '../host/artifacts/fake-k3s'), 'utf8');
 
 /** Installs a node without KeyBuzz. Only the third master has its own data directory. */

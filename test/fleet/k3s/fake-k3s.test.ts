@@ -15,7 +15,7 @@ import { planSteps } from '../../modules/operations.ts';
 import { CANARIES, kubectl, MASTERS, NODES, UNITS, WORKERS, IS_FAKE } from './cluster.ts';
 import { K3S_TABLE } from './faults.ts';
 
-const HEALTHY = 'ok: 10 pass, 1 warn';
+const HEALTHY = 'ok: 11 pass, 1 warn';
 
 const WHAT = IS_FAKE ? 'fake-k3s' : 'K3s itself';
 

@@ -38,12 +38,12 @@ describeLong('a cluster that was set up with kubeadm', () => {
 
   it('is adopted without a change to any object', async () => {
     const before = await listObjects();
-    expect(await outcomeOf('adopt k3s')).toBe('ok: 10 pass, 1 warn');
+    expect(await outcomeOf('adopt k3s')).toBe('ok: 11 pass, 1 warn');
     expect(await listObjects()).toBe(before);
   });
 
   it('is validated, but not failed over', async () => {
-    expect(await outcomeOf('validate k3s')).toBe('ok: 10 pass, 1 warn');
+    expect(await outcomeOf('validate k3s')).toBe('ok: 11 pass, 1 warn');
     expect(await outcomeOf('failover k3s')).toContain('KeyBuzz can only fail over K3s');
   });
 

@@ -70,7 +70,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
     await real.close();
   });
 
-  /** Waits until the status has these counts of results, such as `12 pass, 2 warn`. */
+  /** Waits until the status has these counts of results, such as `13 pass, 2 warn`. */
   const waitForStatus = (answers: string) =>
     until(answers, 90_000, async () => {
       return describeOutcome(await command(real, 'status rabbitmq')) === `ok: ${answers}` || undefined;
@@ -78,10 +78,10 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
 
   it('passes validate, and status warns of a disabled feature flag', async () => {
     // That of the management plugin, which was enabled after the first start.
-    await waitForStatus('12 pass, 2 warn');
+    await waitForStatus('13 pass, 2 warn');
     await on(real, 'queue-01', 'rabbitmqctl -q enable_feature_flag all');
-    await waitForStatus('13 pass, 1 warn');
-    expect(describeOutcome(await command(real, 'validate rabbitmq'))).toBe('ok: 13 pass, 1 warn');
+    await waitForStatus('14 pass, 1 warn');
+    expect(describeOutcome(await command(real, 'validate rabbitmq'))).toBe('ok: 14 pass, 1 warn');
   });
 
   it('refuses a deploy with the reason, and changes nothing', async () => {
@@ -94,7 +94,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
     const before = await starts();
     expect(describeOutcome(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
     expect(await starts()).toEqual(before);
-    expect(describeOutcome(await command(real, 'status rabbitmq'))).toBe('ok: 13 pass, 1 warn');
+    expect(describeOutcome(await command(real, 'status rabbitmq'))).toBe('ok: 14 pass, 1 warn');
   });
 
   it('fails over without losing a message', async () => {

@@ -15,7 +15,7 @@ import { SINGLE_COPY, RABBITMQ_TABLE } from './faults.ts';
 
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
-const HEALTHY = 'ok: 13 pass, 1 warn';
+const HEALTHY = 'ok: 14 pass, 1 warn';
 
 describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   let real: LiveDeployment;

@@ -25,6 +25,7 @@ export function clusterJson(more: Record<string, unknown> = {}, primary = 'db-ma
     role: name === primary ? 'leader' : name === 'db-slave-01' ? 'sync_standby' : 'replica',
     state: name === primary ? 'running' : 'streaming',
     timeline: 1,
+    ...(name !== primary && { lag: 0 }),
   }));
   return JSON.stringify({ members, scope: 'keybuzz-pg', ...more });
 }

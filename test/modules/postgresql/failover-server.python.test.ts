@@ -1,37 +1,38 @@
 import { expect, it } from '@jest/globals';
 import { describeWithPython } from '../../helpers/tools.ts';
-import { loadFunctions, runShell } from '../shell.ts';
+import { runShell } from '../shell.ts';
 
 /**
  * Fails over from `a`, which has these streams, the best first. Patroni calls the nodes node-1 to node-3. The node at
  * the address `damaged` has read a damaged page.
  */
 function failOver(streams: string[], damaged = 'none') {
-  return runShell(
-    `${loadFunctions('postgresql/lib/node.sh')}
-     exec 3>&1
-     find_primary() { PRIMARY=$ADDRESS; }
-     read_patroni_file() { true; }
-     proxies_follow() { true; }
-     node_replaced() { true; }
-     ask_own_sql() { if grep -q pg_stat_replication; then echo '${streams.join('\n')}'; else echo 0; fi; }
-     ask_sql() { if [[ $1 == ${damaged} ]]; then echo t; else echo f; fi; }
-     patroni_field() { echo "node-\${1##*.}"; }
-     ask_patroni() { fact request "$(cat)" >&3; echo 200; }
-     node_leave`,
-    {
-      module: 'postgresql',
-      needs: ['lib.sh', 'postgresql/postgresql.sh'],
-      inputs: {
-        HOST: 'a',
-        ADDRESS: '10.0.0.1',
-        SERVER_ADDRESSES: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
-        PROXY_ADDRESSES: ['10.0.0.11'],
-        DATABASE: 'shop',
-      },
-      secrets: { POSTGRES_PASSWORD: 'password-of-the-test', APP_PASSWORD: 'password-of-the-test' },
+  const python = `
+import json
+class Node: config, superuser, login = "{}", "postgres", None
+def is_primary(address): return True
+def find_other_primary(): return "10.0.0.2"
+def takes_writes(address): return True
+def read_name(address): return "node-" + address[-1]
+def query(address, *arguments):
+    if arguments[-1] == STREAMS_SQL: return [[name] for name in ${JSON.stringify(streams)}]
+    return [["t"]] if arguments[-1] == DAMAGED_SQL and address == "${damaged}" else []
+def request_promotion(path, login, **names):
+    fact("request", json.dumps(names))
+    return 200, ""`;
+  return runShell('PYTHON_FILES[life_cycle.py]+=$1; node_leave', {
+    module: 'postgresql',
+    needs: ['lib.sh', 'node.sh'],
+    args: [python],
+    inputs: {
+      HOST: 'a',
+      ADDRESS: '10.0.0.1',
+      SERVER_ADDRESSES: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
+      PROXY_ADDRESSES: ['10.0.0.11'],
+      DATABASE: 'shop',
     },
-  );
+    secrets: { POSTGRES_PASSWORD: 'password-of-the-test', APP_PASSWORD: 'password-of-the-test' },
+  });
 }
 
 describeWithPython()('a primary that leaves', () => {

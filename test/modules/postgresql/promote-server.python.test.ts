@@ -9,14 +9,18 @@ import { assembleScript } from '../../../src/modules/index.ts';
 import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
-/** `a` is lost; nothing listens at its address. */
+/** `a` is lost, and nothing listens at its address. The worker has chosen `b`. */
 const INPUTS = {
   LOST: 'a',
   SERVERS: ['a=127.0.0.2', 'b=127.0.0.3', 'c=127.0.0.4'],
   SERVER_ADDRESSES: ['127.0.0.2', '127.0.0.3', '127.0.0.4'],
   DATABASE: 'shop',
+  CHOSEN: 'b',
+  CANDIDATES: ['b', 'c'],
+  PROMOTION: 'promoted at 0/C8',
+  EXPLANATION: 'b has the most writes.',
 };
-const ADDRESSES = { b: '127.0.0.3', c: '127.0.0.4', outsider: '127.0.0.5' };
+const ADDRESSES = { a: '127.0.0.2', b: '127.0.0.3', c: '127.0.0.4', outsider: '127.0.0.5' };
 type Name = keyof typeof ADDRESSES;
 
 /** A member's Patroni, and how it reacts to a failover request. */
@@ -36,7 +40,6 @@ describeWithPython()('promote-server.sh', () => {
 
   beforeAll(async () => {
     tools = await mkdtemp(join(tmpdir(), 'keybuzz-promote-'));
-    await writeFile(join(tools, 'pg_isready'), '#!/bin/sh\nexit 2\n', { mode: 0o755 });
   });
 
   afterAll(() => rm(tools, { recursive: true }));
@@ -82,6 +85,7 @@ describeWithPython()('promote-server.sh', () => {
   ): Promise<void> {
     const usual = { received: 100, leads: false, failover: { status: 200, leads: true } };
     members = {
+      a: usual,
       b: { ...usual, received: 200, ...more.b },
       c: { ...usual, ...more.c },
       outsider: { ...usual, ...more.outsider },
@@ -98,11 +102,13 @@ describeWithPython()('promote-server.sh', () => {
     }
   }
 
-  function run(own: Name, mode: 'check' | 'apply') {
+  /** `readyStatus` is the exit status of pg_isready for the lost host. */
+  async function run(own: Name, mode: 'check' | 'apply', readyStatus = 2) {
+    await writeFile(join(tools, 'pg_isready'), `#!/bin/sh\nexit ${readyStatus}\n`, { mode: 0o755 });
     const text = assembleScript('postgresql/promote-server.sh').text;
     const here = text
-      .replace('PATRONI_PORT=8008', `PATRONI_PORT=${port}`)
-      .replace('TAKEOVER_SECONDS=90', 'TAKEOVER_SECONDS=1');
+      .replace('PATRONI_PORT = 8008', `PATRONI_PORT = ${port}`)
+      .replace('TAKEOVER_SECONDS = 90', 'TAKEOVER_SECONDS = 1');
     return runShell(here, {
       mode,
       needs: [],
@@ -112,22 +118,19 @@ describeWithPython()('promote-server.sh', () => {
     });
   }
 
-  it('only previews on the best node, and shows what may be lost', async () => {
+  it('only previews on the chosen node', async () => {
     await open();
     const [best, other] = [await run('b', 'check'), await run('c', 'check')];
-    expect(best.changes).toEqual([
-      'primary postgresql promoted at 0/C8, 16 bytes behind: acknowledged writes may be lost',
-    ]);
-    expect(best.diff.join('\n')).toContain('16 bytes less than a last reported');
+    expect([best.changes, best.diff]).toEqual([['primary postgresql promoted at 0/C8'], [INPUTS.EXPLANATION]]);
     expect([other.changes, requests]).toEqual([[], []]);
   });
 
-  it('promotes the best node, and says how to bring back the lost host and that Patroni is paused', async () => {
+  it('promotes the chosen node, and says how to bring back the lost host and that Patroni is paused', async () => {
     await open();
     expect((await run('c', 'apply')).facts).toEqual({});
     expect(requests).toEqual([]);
     const ran = await run('b', 'apply');
-    expect(requests).toEqual([{ member: 'b', body: '{"candidate": "b"}\n', authorised: true }]);
+    expect(requests).toEqual([{ member: 'b', body: '{"candidate": "b"}', authorised: true }]);
     expect(ran.facts).toMatchObject({ 'new-leader': '127.0.0.3' });
     const checks = ran.lines.flatMap((line) =>
       line.kind === 'check' ? [`${line.id} ${line.answer} ${line.text}`] : [],
@@ -137,13 +140,27 @@ describeWithPython()('promote-server.sh', () => {
     expect(ran.output).not.toContain('password-of-the-test');
   });
 
-  it('refuses in a preview if there is a primary, and does nothing if there is one when it is applied', async () => {
+  it('refuses if another candidate has got ahead since the worker chose', async () => {
+    await open({ c: { received: 300 } });
+    const { exitCode, facts } = await run('b', 'apply');
+    expect([exitCode, facts.reason, requests]).toEqual([69, 'c now has newer data than b.', []]);
+  });
+
+  it.each([
+    [['a', 'b', 'c'], 2, 'a is not lost: its Patroni responds to b.'],
+    [['b', 'c'], 0, 'a is not lost: its PostgreSQL responds to b.'],
+    [['b', 'c'], 1, 'a is not lost: its PostgreSQL responds to b.'],
+    [['b', 'c'], 3, "Can't check PostgreSQL on a"],
+    [['b', 'c'], 127, "Can't check PostgreSQL on a"],
+  ] as const)('refuses if Patroni runs on %j and pg_isready exits with %d', async (up, status, reason) => {
+    await open({}, up);
+    const { exitCode, facts } = await run('b', 'apply', status);
+    expect([exitCode, facts.reason, requests]).toEqual([69, expect.stringContaining(reason), []]);
+  });
+
+  it('does nothing if Patroni has promoted a node meanwhile', async () => {
     await open({ c: { leads: true } });
-    const [checked, applied] = [await run('b', 'check'), await run('b', 'apply')];
-    expect([checked.exitCode, checked.facts.reason]).toEqual([
-      69,
-      'Patroni has already promoted c, so no emergency failover is needed.',
-    ]);
+    const applied = await run('b', 'apply');
     expect([applied.exitCode, applied.facts['new-leader'], requests]).toEqual([0, '127.0.0.4', []]);
   });
 
@@ -158,7 +175,7 @@ describeWithPython()('promote-server.sh', () => {
     await open({}, ['b']);
     const { exitCode, facts } = await run('b', 'apply');
     expect([exitCode, requests]).toEqual([69, []]);
-    expect(facts.reason).toMatch(/^Patroni on c is not responding to b either/);
+    expect(facts.reason).toMatch(/^Patroni on c is not responding to b/);
   });
 
   it('fails at once if Patroni refuses, and after the timeout if there is no primary', async () => {

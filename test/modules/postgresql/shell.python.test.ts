@@ -10,6 +10,8 @@ const needs = ['lib.sh', 'postgresql/postgresql.sh', 'postgresql/cluster.sh'];
 const PASSWORD = 'password-of-the-test';
 
 const inputs = {
+  HOST: 'a',
+  ADDRESS: '127.0.0.2',
   // Loopback addresses, so that the members can share a port like real ones.
   SERVER_ADDRESSES: ['127.0.0.2', '127.0.0.3', '127.0.0.4'],
   NETWORK: '172.20.0.0/20',
@@ -47,35 +49,11 @@ describeWithPython()('asking Patroni', () => {
   }
 
   it.each([
-    ['the setting in a new cluster', { setting: 'etcd3', own: '', running: [], onRaft: [] }, 'etcd3'],
-    ['its own', { setting: 'raft', own: 'etcd3', running: [], onRaft: [] }, 'etcd3'],
-    ['RAFT if the others use it', { setting: 'etcd3', own: '', running: [3], onRaft: [3] }, 'raft'],
-    ['etcd if any other has moved there', { setting: 'raft', own: '', running: [3, 4], onRaft: [4] }, 'etcd3'],
-  ])("chooses as a node's store %s", async (_, { setting, own, running, onRaft }, store) => {
-    const listen = (hosts: number[]) => patronis(Object.fromEntries(hosts.map((host) => [`127.0.0.${host}`, 200])));
-    const ports = `PATRONI_PORT=${await listen(running)} RAFT_PORT=${await listen(onRaft)}`;
-    const { facts } = await run(
-      `${ports} STORE=${setting}; read_store() { echo ${own}; }; fact store "$(choose_store)"`,
-    );
-    expect(facts.store).toBe(store);
-  });
-
-  const findPrimary = (port: number) => run(`PATRONI_PORT=${port}; find_primary; fact primary "$PRIMARY"`);
-
-  it('finds the node with the lock, even when others are unreachable', async () => {
-    const port = await patronis({ '127.0.0.3': 503, '127.0.0.4': 200 });
-    expect((await findPrimary(port)).facts).toEqual({ primary: '127.0.0.4' });
-  });
-
-  it('finds none when there is no primary', async () => {
-    const port = await patronis({ '127.0.0.2': 503, '127.0.0.3': 503 });
-    expect((await findPrimary(port)).facts.primary ?? '').toBe('');
-  });
-
-  it('refuses two primaries, and names both', async () => {
-    const ran = await findPrimary(await patronis({ '127.0.0.2': 200, '127.0.0.4': 200 }));
-    expect(ran.exitCode).toBe(69);
-    expect(ran.facts.reason).toMatch(/127\.0\.0\.2 and 127\.0\.0\.4/);
+    ['one node holds the lock, although another is unreachable', { '127.0.0.3': 503, '127.0.0.4': 200 }, 0],
+    ['no node holds the lock', { '127.0.0.2': 503, '127.0.0.3': 503 }, 1],
+  ])('tells whether there is a primary if %s', async (_, answers, exitCode) => {
+    const body = `PYTHON_FILES[rest_api.py]+='PATRONI_PORT = ${await patronis(answers)}'; has_primary`;
+    expect(await run(body)).toMatchObject({ exitCode, output: '' });
   });
 
   it('authenticates requests that change something, without the password in an argument', async () => {
@@ -105,11 +83,19 @@ describeWithPython()('asking Patroni', () => {
 
   it('reports services that give no valid answer as silent', async () => {
     const port = await patronis({ '127.0.0.2': 200 });
-    const ran = await runShell(
-      `run_python node_status.report 127.0.0.2 postgres PASSWORD shop postgresql=${port} etcd=${port} patroni=9`,
-      { needs: ['lib.sh', 'python.sh', 'postgresql/node_status.py'], secrets: { PASSWORD } },
-    );
-    expect(ran.facts).toEqual({ patroni: 'silent', postgresql: 'silent', etcd: 'silent' });
+    const python = `
+import sql_status
+PATRONI_PORT, ETCD_PORT, sql_status.POSTGRES_PORT = 9, ${port}, ${port}
+def find_listening_pid(port): return 1
+def test(): report_patroni(None); report_postgresql("postgres"); report_running_etcd()`;
+    const { facts } = await runShell('PYTHON_FILES[status.py]+=$1; run_python status.test', {
+      module: 'postgresql',
+      needs: [...needs, 'status.py'],
+      inputs,
+      secrets: { POSTGRES_PASSWORD: PASSWORD },
+      args: [python],
+    });
+    expect(facts).toEqual({ patroni: 'silent', postgresql: 'silent', etcd: 'silent' });
   });
 
   it('tells a closed port from a timeout', async () => {

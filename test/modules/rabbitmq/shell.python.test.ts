@@ -55,29 +55,15 @@ describeWithPython()('asking the management API', () => {
     type,
     ...(leader === null ? {} : { leader: `rabbit@${leader}` }),
   });
-  const choose = (port: number) =>
-    run(`API_PORT=${port}; choose_node; fact chosen "$CHOSEN"`, {
-      MONITOR_PASSWORD: PASSWORD,
-    });
 
   it.each([
-    ['the leader of the first quorum queue', [queue('z', 'c'), queue('a', 'b'), queue('A', 'a', 'classic')], 'b'],
-    ["no leader of our own probes' queues", [queue('keybuzz-probe-1-x', 'a'), queue('z', 'b')], 'b'],
-    ['a leader with a long node name', [queue('a', 'b.example')], 'b'],
-    ['the last node without any queue', [], 'c'],
-    ['the last node when a queue has no leader', [queue('a', null)], 'c'],
-    ['the last node when an unknown host leads', [queue('a', 'elsewhere')], 'c'],
-  ])('chooses %s', async (_, queues, chosen) => {
-    expect((await choose(await apis({ '127.0.0.2': [200, queues] }))).facts.chosen).toBe(chosen);
-  });
-
-  it('asks the next node when one does not answer, and refuses when none does', async () => {
-    const port = await apis({ '127.0.0.4': [200, [queue('a', 'a')]] });
-    expect((await choose(port)).facts.chosen).toBe('a');
-    const refused = await choose(
-      await apis({ '127.0.0.2': [401, {}], '127.0.0.3': [401, {}], '127.0.0.4': [401, {}] }),
-    );
-    expect([refused.exitCode, refused.facts.reason]).toEqual([69, expect.stringContaining('wrong-password')]);
+    ['the first quorum queue', [queue('z', 'c'), queue('a', 'b'), queue('A', 'a', 'classic')], 'b'],
+    ["the first queue that is not our own probe's", [queue('keybuzz-probe-1-x', 'a'), queue('z', 'b')], 'b'],
+    ['a queue on a node with a long name', [queue('a', 'b.example')], 'b'],
+    ['a queue without a leader', [queue('a', null)], 'none'],
+  ])('reports the leader of %s', async (_, queues, leader) => {
+    const { facts } = await run(`run_python broker.report_queues '${JSON.stringify(queues)}' 3`);
+    expect(facts['queues.first-leader']).toBe(leader);
   });
 
   it.each([

@@ -25,7 +25,14 @@ async function run(body: string, config: string): Promise<string> {
     .output;
 }
 
-const judge = async (config: string) => (await run(`judge_entry '${MEMBERS}' <(printf %s "$1")`, config)).split(' ')[0];
+/** Prints nothing for a configuration that is not understood. */
+const PRINT_VERDICT = `PYTHON_FILES[entry.py]+='
+def test(path, *members):
+    try: print(judge(members, [path])[0])
+    except LookupError: pass'`;
+
+const judge = async (config: string) =>
+  (await run(`${PRINT_VERDICT}; run_python entry.test <(printf %s "$1") ${MEMBERS}`, config)).trim();
 const repair = (config: string) => run(`with_our_backend <(printf %s "$1") ${MEMBERS}`, config);
 
 describeWithPython()('entry.sh', () => {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh http.sh kubectl.sh k3s.sh server_status.py
+# needs: lib.sh system.sh preflight.sh http.sh kubectl.sh k3s.sh server_status.py
 #
 # Purpose: report the cluster as this master's API and etcd member see it.
 # Inputs: NAMESPACES (whose workloads to report).
@@ -75,6 +75,7 @@ main() {
   fact distribution "$DISTRIBUTION"
   fact config "$(read_config_state)"
   report_api
+  report_later_restart "$K3S_UNIT"
   report_etcd
   if [[ $DISTRIBUTION == kubeadm ]]; then
     report_volumes /var/lib/etcd /var/lib/kubelet

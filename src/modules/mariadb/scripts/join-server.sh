@@ -28,14 +28,13 @@ main() {
   fi
   mariadb_files
   if [[ $action != restart ]] && unit_is "$MARIADB_UNIT" active; then run_python deploy.ensure_timeouts "${GALERA_TIMEOUTS[@]}"; fi
-  ensure_service "$MARIADB_UNIT" "$action"
+  ensure_service "$MARIADB_UNIT"
   if ! applying; then return 0; fi
   run_python deploy.wait_for_sync "$COPY_SECONDS"
   if ! wait_for "$UPGRADE_SECONDS" is_upgraded; then
     fail "mariadb-upgrade is still running after $UPGRADE_SECONDS s." "See show processlist on this node, then resume."
   fi
   run_python deploy.ensure_allowlist "${ALLOWLIST[@]}"
-  clear_pending "$MARIADB_UNIT"
 }
 
 main "$@" </dev/null

@@ -11,17 +11,15 @@ minio_serves() { [[ $(minio_health "$ADDRESS" live) == 200 && $(minio_health "$A
 
 main() {
   require_s3_user
-  local action drive directories=()
-  action=$(read_pending "$MINIO_UNIT")
-  if minio_files_differ && unit_is "$MINIO_UNIT" active; then action=restart; fi
+  local drive directories=()
+  if minio_files_differ && unit_is "$MINIO_UNIT" active; then note_pending "$MINIO_UNIT" restart; fi
   for ((drive = 1; drive <= DRIVES; drive++)); do directories+=("$MINIO_DATA/drive$drive"); done
   ensure_mount_dependency "$MINIO_UNIT" "${directories[@]}"
-  ensure_service "$MINIO_UNIT" "$action"
+  ensure_service "$MINIO_UNIT"
   if applying && ! wait_for 120 minio_serves; then
     fail "MinIO is running, but writes still fail after 120 s." \
       "See journalctl -u $MINIO_UNIT on every node. At least two nodes must run, with the same configuration."
   fi
-  clear_pending "$MINIO_UNIT"
 }
 
 main "$@" </dev/null

@@ -89,17 +89,11 @@ preflight_pooler() {
 }
 
 deploy_pooler() {
-  local action before
   ensure_package pgbouncer "$POOLER_UNIT"
   ensure_drop_in "$POOLER_UNIT" LimitNOFILE=65536
-  action=$(read_pending "$POOLER_UNIT")
-  note_pending "$POOLER_UNIT" reload
-  before=$CHANGES
-  ensure_file "$POOLER_USERS" 0640 postgres:postgres pooler_users
-  ensure_file "$POOLER_FILE" 0640 postgres:postgres pooler_configuration
-  if ((CHANGES > before)); then action=reload; fi
-  ensure_service "$POOLER_UNIT" "$action"
-  clear_pending "$POOLER_UNIT"
+  with_reload "$POOLER_UNIT" ensure_file "$POOLER_USERS" 0640 postgres:postgres pooler_users
+  with_reload "$POOLER_UNIT" ensure_file "$POOLER_FILE" 0640 postgres:postgres pooler_configuration
+  ensure_service "$POOLER_UNIT"
 }
 
 main() {

@@ -51,21 +51,15 @@ deploy_packages() {
 }
 
 deploy_patroni() {
-  local action before
   ensure_dir "$POSTGRES_HOME" 0755 postgres:postgres
   ensure_dir "$POSTGRES_DATA" 0700 postgres:postgres
   if [[ $USED_STORE == raft ]]; then ensure_dir "$RAFT_DATA" 0700 postgres:postgres; fi
   # Killed while it stops, Patroni would leave PostgreSQL running unsupervised.
   ensure_drop_in "$PATRONI_UNIT" TimeoutStopSec=300
   ensure_mount_dependency "$PATRONI_UNIT" "$POSTGRES_DATA" "$RAFT_DATA"
-  action=$(read_pending "$PATRONI_UNIT")
-  note_pending "$PATRONI_UNIT" reload
-  before=$CHANGES
   ensure_dir "${PATRONI_FILE%/*}" 0755 root:root
-  ensure_patroni_config "$USED_STORE"
-  if ((CHANGES > before)); then action=reload; fi
-  ensure_service "$PATRONI_UNIT" "$action"
-  clear_pending "$PATRONI_UNIT"
+  with_reload "$PATRONI_UNIT" ensure_patroni_config "$USED_STORE"
+  ensure_service "$PATRONI_UNIT"
 }
 
 # majority_responds: enough nodes run to elect a primary.

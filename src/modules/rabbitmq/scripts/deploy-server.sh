@@ -173,19 +173,19 @@ preflight() {
   preflight_cookie
 }
 
-deploy_node() {
-  local before=$CHANGES
-  ensure_package rabbitmq-server "$RABBITMQ_UNIT"
-  ensure_dir "$RABBITMQ_HOME" 0755 root:root
-  ensure_dir "$RABBITMQ_DATA" 0750 rabbitmq:rabbitmq
-  ensure_drop_in "$RABBITMQ_UNIT" "$(data_condition)"
+ensure_node_files() {
   ensure_file "$RABBITMQ_COOKIE" 0400 rabbitmq:rabbitmq erlang_cookie
   ensure_file "$ENVIRONMENT_FILE" 0644 root:root rabbitmq_environment
   ensure_file "$PLUGINS_FILE" 0644 root:root enabled_plugins
   ensure_file "$RABBITMQ_FILE" 0640 root:rabbitmq rabbitmq_configuration
-  if unit_is "$RABBITMQ_UNIT" active && ((CHANGES > before)); then
-    change setting "$RABBITMQ_UNIT" "takes effect only after you type restart rabbitmq"
-  fi
+}
+
+deploy_node() {
+  ensure_package rabbitmq-server "$RABBITMQ_UNIT"
+  ensure_dir "$RABBITMQ_HOME" 0755 root:root
+  ensure_dir "$RABBITMQ_DATA" 0750 rabbitmq:rabbitmq
+  ensure_drop_in "$RABBITMQ_UNIT" "$(data_condition)"
+  with_later_restart "$RABBITMQ_UNIT" ensure_node_files
   ensure_mount_dependency "$RABBITMQ_UNIT" "$RABBITMQ_DATA"
   # Lets the next deploy finish a join that is cut off: the node has no data of its own to lose then.
   if [[ -n $PARTNER ]] && applying; then touch "$JOINING"; fi

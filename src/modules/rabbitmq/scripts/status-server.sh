@@ -24,6 +24,7 @@ main() {
   directory=$(data_directory)
   report_data_disks "$directory"
   report_service_volumes "$directory"
+  report_later_restart "$RABBITMQ_UNIT"
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
   run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}" || status=$?
   case $status in

@@ -121,11 +121,10 @@ require_sysctl_keys() {
 journal_limits() { printf '# Written by keybuzz.\n[Journal]\nSystemMaxUse=200M\nRuntimeMaxUse=200M\n'; }
 
 ensure_journal() {
-  local path=/etc/systemd/journald.conf.d/keybuzz.conf before=$CHANGES
+  local path=/etc/systemd/journald.conf.d/keybuzz.conf
   ensure_dir "${path%/*}" 0755 root:root
-  if ! journal_limits | cmp -s -- - "$path"; then note_pending systemd-journald.service restart; fi
-  ensure_file "$path" 0644 root:root journal_limits
-  if ((CHANGES == before)) && [[ -z $(read_pending systemd-journald.service) ]]; then return 0; fi
+  with_restart systemd-journald.service ensure_file "$path" 0644 root:root journal_limits
+  if [[ -z $(read_pending systemd-journald.service) ]]; then return 0; fi
   change service systemd-journald.service restart
   if applying; then systemctl restart systemd-journald.service; fi
   clear_pending systemd-journald.service
@@ -137,24 +136,16 @@ resolver_file() {
   printf '# Written by keybuzz.\n[Resolve]\nDNS=%s\nDomains=~.\n' "${RESOLVERS[*]}"
 }
 
-resolver_file_differs() { ! resolver_file | cmp -s -- - "$RESOLVER_FILE"; }
-
 # Written before the package is installed: from then on the host uses systemd-resolved, which needs its resolvers.
 ensure_resolver_file() {
   ensure_dir "${RESOLVER_FILE%/*}" 0755 root:root
-  if resolver_file_differs; then note_pending systemd-resolved.service restart; fi
-  ensure_file "$RESOLVER_FILE" 0644 root:root resolver_file
+  with_restart systemd-resolved.service ensure_file "$RESOLVER_FILE" 0644 root:root resolver_file
 }
 
 RESOLV_CONF=/run/systemd/resolve/stub-resolv.conf
 
 ensure_resolver() {
-  local action
-  action=$(read_pending systemd-resolved.service)
-  # A plan has neither written the file nor noted the restart.
-  if resolver_file_differs; then action=restart; fi
-  ensure_service systemd-resolved.service "$action"
-  clear_pending systemd-resolved.service
+  ensure_service systemd-resolved.service
   if [[ $(readlink /etc/resolv.conf) != *"${RESOLV_CONF#/}" ]]; then
     change link /etc/resolv.conf "$RESOLV_CONF"
     if applying; then ln -sfn -- "$RESOLV_CONF" /etc/resolv.conf; fi
@@ -193,13 +184,10 @@ fail2ban_jail() {
 }
 
 ensure_fail2ban() {
-  local path=/etc/fail2ban/jail.d/keybuzz.local before=$CHANGES action=restart
+  local path=/etc/fail2ban/jail.d/keybuzz.local
   ensure_dir "${path%/*}" 0755 root:root
-  if ! fail2ban_jail | cmp -s -- - "$path"; then note_pending fail2ban.service restart; fi
-  ensure_file "$path" 0644 root:root fail2ban_jail
-  if ((CHANGES == before)) && [[ -z $(read_pending fail2ban.service) ]]; then action=''; fi
-  ensure_service fail2ban.service "$action"
-  clear_pending fail2ban.service
+  with_restart fail2ban.service ensure_file "$path" 0644 root:root fail2ban_jail
+  ensure_service fail2ban.service
 }
 
 ensure_auditd() { if ! in_container; then ensure_service auditd.service; fi; }

@@ -122,7 +122,7 @@ END
 }
 
 ensure_published_ports() {
-  local exposed filtered='' protocol port name others before=$CHANGES action=''
+  local exposed filtered='' protocol port name others
   exposed=$(list_exposed) || fail "Can't list the ports that Docker publishes." "Check Docker, then try again."
   # A container may only be stopped for now, so a port keeps its filter.
   if [[ -f $PUBLISHED_RULES ]]; then filtered=$(sed -nE 's/.* -p (tcp|udp) .* --ctorigdstport ([0-9]+) .*/\1 \2/p' "$PUBLISHED_RULES"); fi
@@ -130,12 +130,11 @@ ensure_published_ports() {
   while read -r protocol port name _; do
     if [[ -z $port ]]; then continue; fi
     if is_cluster_port "$protocol" "$port"; then others='other hosts'; else others='the internet'; fi
-    change port "$port/$protocol" "of the container $name: no longer open to $others"
+    with_restart "$PUBLISHED_UNIT" change port "$port/$protocol" "of the container $name: no longer open to $others"
   done <<<"$exposed"
-  ensure_file "$PUBLISHED_RULES" 0640 root:root published_rules "$exposed"$'\n'"$filtered"
-  ensure_file "/etc/systemd/system/$PUBLISHED_UNIT" 0644 root:root published_unit
-  if ((CHANGES > before)); then action=restart; fi
-  ensure_service "$PUBLISHED_UNIT" "$action"
+  with_restart "$PUBLISHED_UNIT" ensure_file "$PUBLISHED_RULES" 0640 root:root published_rules "$exposed"$'\n'"$filtered"
+  with_restart "$PUBLISHED_UNIT" ensure_file "/etc/systemd/system/$PUBLISHED_UNIT" 0644 root:root published_unit
+  ensure_service "$PUBLISHED_UNIT"
 }
 
 report_published_ports() {

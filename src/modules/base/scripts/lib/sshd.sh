@@ -138,13 +138,12 @@ require_sshd() {
 
 # ensure_sshd: writes the drop-in and reloads sshd. Its unit runs sshd -t before each start and reload.
 ensure_sshd() {
-  local before=$CHANGES action=reload
+  local action=reload
   # On a reload, Debian's sshd loses the socket that systemd gave it, and exits. A restart keeps open sessions, too.
   if unit_is ssh.socket active; then action=restart; fi
-  if ! has_own_settings; then note_pending ssh.service reload; fi
   ensure_dir "${SSHD_OWN%/*}" 0755 root:root
-  ensure_file "$SSHD_OWN" 0644 root:root sshd_lines
-  if ((CHANGES == before)) && [[ -z $(read_pending ssh.service) ]]; then return 0; fi
+  with_reload ssh.service ensure_file "$SSHD_OWN" 0644 root:root sshd_lines
+  if [[ -z $(read_pending ssh.service) ]]; then return 0; fi
   change service ssh.service "$action"
   if ! applying; then return 0; fi
   # With socket activation it may not be running: then the next connection reads the new file.

@@ -90,18 +90,14 @@ END
 
 # deploy_k3s <unit> <server|agent> <function that prints the configuration>: never restarts a running K3s.
 deploy_k3s() {
-  local before=$CHANGES
   # A server exits when it joins while etcd is still adding another one; systemd restarts it, and it tries again.
   # shellcheck disable=SC2034 # ensure_service reads it
   local START_SECONDS=60
-  fetch_artifact k3s "$K3S"
+  with_later_restart "$1" fetch_artifact k3s "$K3S"
   ensure_dir "$K3S_HOME" 0755 root:root
   ensure_dir "$K3S_DATA" 0755 root:root
-  ensure_file "$K3S_FILE" 0600 root:root "$3"
-  ensure_file "/etc/systemd/system/$1" 0644 root:root k3s_unit "$2"
-  if unit_is "$1" active && ((CHANGES > before)); then
-    change setting "$1" "takes effect only after you type restart k3s"
-  fi
+  with_later_restart "$1" ensure_file "$K3S_FILE" 0600 root:root "$3"
+  with_later_restart "$1" ensure_file "/etc/systemd/system/$1" 0644 root:root k3s_unit "$2"
   ensure_mount_dependency "$1" "$K3S_DATA"
   ensure_service "$1"
 }

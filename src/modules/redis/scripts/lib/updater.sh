@@ -44,18 +44,11 @@ END
 
 # ensure_updater <backend>: the script needs updater.py.
 ensure_updater() {
-  local before action=''
   ensure_program redis-update-master updater.py "backend $1"
   ensure_file "$UPDATER_UNITS/$UPDATER.service" 0644 root:root updater_service
-  before=$CHANGES
-  ensure_file "$UPDATER_UNITS/$UPDATER.timer" 0644 root:root updater_timer
-  if ((CHANGES > before)) || [[ -n $(read_pending "$UPDATER.timer") ]]; then
-    note_pending "$UPDATER.timer" restart
-    action=restart
-  fi
+  with_restart "$UPDATER.timer" ensure_file "$UPDATER_UNITS/$UPDATER.timer" 0644 root:root updater_timer
   if applying && [[ $(systemctl show -p NeedDaemonReload --value "$UPDATER.service") == yes ]]; then systemctl daemon-reload; fi
-  ensure_service "$UPDATER.timer" "$action"
-  clear_pending "$UPDATER.timer"
+  ensure_service "$UPDATER.timer"
 }
 
 # has_result: the timer has written a result since it was deployed.

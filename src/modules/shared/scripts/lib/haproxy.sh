@@ -85,23 +85,16 @@ haproxy_validate() {
 
 # haproxy_deploy <private address> <name of the fragment> <function that prints it> [<argument>...]
 haproxy_deploy() {
-  local address=$1 fragment=$2 before action
+  local address=$1 fragment=$2
   shift 2
   ensure_package haproxy "$HAPROXY_UNIT"
   ensure_dir "$HAPROXY_FRAGMENTS" 0755 root:root
   ensure_drop_in "$HAPROXY_UNIT" "EnvironmentFile=-$HAPROXY_ENVIRONMENT"
-  action=$(read_pending "$HAPROXY_UNIT")
-  if [[ $action != restart ]]; then note_pending "$HAPROXY_UNIT" reload; fi
-  before=$CHANGES
-  ensure_file --validate haproxy_validate "$HAPROXY_FRAGMENTS/00-base.cfg" 0644 root:root haproxy_base "$address"
-  ensure_file --validate haproxy_validate "$HAPROXY_FRAGMENTS/$fragment" 0640 root:haproxy "$@"
-  if ((CHANGES > before)); then action=${action:-reload}; fi
-  if [[ ! -f $HAPROXY_ENVIRONMENT ]]; then note_pending "$HAPROXY_UNIT" restart; fi
-  before=$CHANGES
-  ensure_file "$HAPROXY_ENVIRONMENT" 0644 root:root haproxy_environment
-  if ((CHANGES > before)); then action=restart; fi
-  ensure_service "$HAPROXY_UNIT" "$action"
-  clear_pending "$HAPROXY_UNIT"
+  with_reload "$HAPROXY_UNIT" ensure_file --validate haproxy_validate "$HAPROXY_FRAGMENTS/00-base.cfg" 0644 root:root \
+    haproxy_base "$address"
+  with_reload "$HAPROXY_UNIT" ensure_file --validate haproxy_validate "$HAPROXY_FRAGMENTS/$fragment" 0640 root:haproxy "$@"
+  with_restart "$HAPROXY_UNIT" ensure_file "$HAPROXY_ENVIRONMENT" 0644 root:root haproxy_environment
+  ensure_service "$HAPROXY_UNIT"
 }
 
 # haproxy_settled <backend> <number of servers> [<most that may be up>]: succeeds once the reloaded HAProxy has all servers
@@ -136,13 +129,7 @@ haproxy_validate_without() {
 
 # haproxy_remove <fragment>: removes it and reloads HAProxy. Call haproxy_validate_without first.
 haproxy_remove() {
-  local action
-  action=$(read_pending "$HAPROXY_UNIT")
-  if [[ -e $HAPROXY_FRAGMENTS/$1 ]]; then
-    note_pending "$HAPROXY_UNIT" reload
-    action=reload
-  fi
-  remove_file "$HAPROXY_FRAGMENTS/$1"
-  if [[ -n $action ]] && unit_is "$HAPROXY_UNIT" active; then ensure_service "$HAPROXY_UNIT" "$action"; fi
+  with_reload "$HAPROXY_UNIT" remove_file "$HAPROXY_FRAGMENTS/$1"
+  if [[ -n $(read_pending "$HAPROXY_UNIT") ]] && unit_is "$HAPROXY_UNIT" active; then ensure_service "$HAPROXY_UNIT"; fi
   clear_pending "$HAPROXY_UNIT"
 }

@@ -16,6 +16,8 @@ umask 022
 
 # Number of changes printed so far; callers compare it before and after a function to see whether that changed anything.
 CHANGES=0
+# The unit and the action that each change calls for right now. See with_restart in system.sh.
+AFFECTED=()
 DIFF_LINES_MAX=60
 # Temporary files and directories, removed on exit.
 SCRATCH=()
@@ -116,6 +118,7 @@ redact() {
 # A detail that is `predicted` or ends in `, predicted` is not known yet: its approval covers any detail.
 change() {
   CHANGES=$((CHANGES + 1))
+  if ((${#AFFECTED[@]} > 0)); then note_pending "${AFFECTED[@]}"; fi
   protocol_line "change $1 $2${3:+ $3}"
 }
 

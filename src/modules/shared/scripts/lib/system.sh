@@ -191,10 +191,10 @@ install_as_planned() {
 
 unit_is() { systemctl --quiet "is-$2" "$1" 2>/dev/null; }
 
-# ensure_service <unit> [restart|reload]: enables and starts it; name the action when its configuration changed. A unit that
-# fails at first has START_SECONDS, if the script sets them, to come up: systemd starts it again (Restart=).
+# ensure_service <unit> [restart|reload]: enables and starts the unit, or does the action that is named or pending. A unit that
+# fails at first has START_SECONDS, if the script sets them, to come up, because systemd starts it again (Restart=).
 ensure_service() {
-  local unit=$1 action=${2:-}
+  local unit=$1 action=${2:-$(read_pending "$1")}
   if applying; then release_unit "$unit"; fi
   if applying && [[ $(systemctl show -p NeedDaemonReload --value "$unit") == yes ]]; then systemctl daemon-reload; fi
   if ! unit_is "$unit" enabled; then
@@ -203,7 +203,8 @@ ensure_service() {
   fi
   if ! unit_is "$unit" active; then
     action=start
-  elif [[ -z $action ]]; then
+  elif [[ -z $action || $action == later* ]]; then
+    if [[ -n ${PLANNED[$unit]:-} ]]; then change setting "$unit" "takes effect only after a restart, which a deploy leaves to you"; fi
     return 0
   fi
   change service "$unit" "$action"
@@ -213,6 +214,7 @@ ensure_service() {
   if ! systemctl "$action" "$unit" && ! comes_up "$unit"; then
     fail_unit "$unit" "$action"
   fi
+  clear_pending "$unit"
 }
 
 # fail_unit <unit> <action that failed>: prints the unit's last log lines, and fails.
@@ -294,18 +296,52 @@ report_kept() {
   if [[ -n $kept ]]; then fact kept-data "$kept"; fi
 }
 
-# When a script is cut off between writing a configuration and the reload, the next one finds the file unchanged and
-# would never reload. So the action that a unit needs is noted before its files change, in /run: a reboot makes it obsolete.
+# A script may be cut off between writing a configuration and the reload. The next script would find the file unchanged, and
+# would never reload. So the action that a unit needs is noted before its files change. The notes are in /run, because a
+# reboot makes them obsolete. PLANNED has the notes of this script, since a plan writes no files.
 PENDING=/run/keybuzz-pending
+declare -A PLANNED=()
 
-# note_pending <unit> <reload|restart>; read_pending <unit>: prints the action, if any; clear_pending <unit>
+# read_pending <unit>: prints the action that the unit needs, if any.
+read_pending() {
+  if [[ -n ${PLANNED[$1]:-} ]]; then printf '%s' "${PLANNED[$1]}"; elif [[ -f $PENDING/$1 ]]; then cat -- "$PENDING/$1"; fi
+}
+
+# note_pending <unit> <action>: a reload never replaces a restart that is already pending.
 note_pending() {
+  if [[ $2 == reload && $(read_pending "$1") == restart ]]; then return 0; fi
+  PLANNED[$1]=$2
   if ! applying; then return 0; fi
   mkdir -p "$PENDING"
   printf '%s' "$2" >"$PENDING/$1"
 }
-read_pending() { if [[ -f $PENDING/$1 ]]; then cat -- "$PENDING/$1"; fi; }
-clear_pending() { if applying; then rm -f -- "$PENDING/$1"; fi; }
+
+clear_pending() {
+  PLANNED[$1]=''
+  if applying; then rm -f -- "$PENDING/$1"; fi
+}
+
+# with_action <action> <unit> <command>...: runs the command. If that changes anything, the action is noted for the unit.
+with_action() {
+  AFFECTED=("$2" "$1")
+  "${@:3}"
+  AFFECTED=()
+}
+
+# with_reload and with_restart <unit> <command>...: the next ensure_service reloads or restarts the unit if the command changes
+# anything. Example: `with_reload haproxy.service ensure_file ...`.
+with_reload() { with_action reload "$@"; }
+with_restart() { with_action restart "$@"; }
+
+# with_later_restart <unit> <command>...: the same for a unit that a deploy must not restart. The note names the unit's current
+# invocation, so any restart makes the note obsolete.
+with_later_restart() { with_action "$(describe_later_restart "$1")" "$@"; }
+describe_later_restart() { printf 'later %s' "$(systemctl show -p InvocationID --value "$1")"; }
+
+# report_later_restart <unit>: reports the unit if it has not been restarted since a deploy changed its files.
+report_later_restart() {
+  if [[ -f $PENDING/$1 && $(read_pending "$1") == "$(describe_later_restart "$1")" ]]; then fact restart-needed "$1"; fi
+}
 
 # ensure_drop_in <unit> [<line for its [Service] section>...]: adds the lines, and lets systemd retry the start without limit.
 # A unit can't bind to its address before the network is up, and systemd would give up after five quick failures. It takes
