@@ -110,6 +110,16 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     return servers.find((host) => !leaders.includes(host)) ?? name;
   }
 
+  itLong('warns of a file that a deploy has changed, until the node is restarted', async () => {
+    await on(real, 'queue-03', "echo '# Added by hand.' >>/etc/rabbitmq/rabbitmq-env.conf");
+    await command(real, 'deploy rabbitmq');
+    const readAnswer = async () => (await real.ask(rabbitmq)).find(({ check }) => check === 'current-settings')?.answer;
+    expect(describeOutcome(await command(real, 'deploy rabbitmq'))).toBe('ok: Nothing to change.');
+    expect(await readAnswer()).toBe('warn');
+    expect(describeOutcome(await command(real, 'restart queue-03 rabbitmq-server'))).toMatch(/^ok/);
+    expect(await readAnswer()).toBe('pass');
+  });
+
   itLong('repairs drift without a restart', async () => {
     const before = await real.starts(servers, UNITS);
     const drift = [

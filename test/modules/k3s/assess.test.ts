@@ -21,6 +21,7 @@ const workloads = (own: Record<string, [number, number]>): Fault[] =>
 
 /** Each fault, and exactly the checks that must report it. */
 const FAULTS: [title: string, faults: Fault[], reported: string[]][] = [
+  ['a deploy without a restart', [['k8s-worker-01', { 'restart-needed': 'k3s-agent' }]], ['current-settings: warn']],
   ['an API that is not ready', [['k8s-master-02', { 'api.ready': 'no' }]], ['api: fail']],
   [
     'a node that is not Ready, whatever its reason',

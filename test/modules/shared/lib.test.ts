@@ -167,7 +167,7 @@ describe('the shared shell', () => {
             touch ${root}/$unit.active
             ;;
           reset-failed) ;;
-          show) echo no ;;
+          show) if [[ $* == *InvocationID* ]]; then cat ${root}/invocation; else echo no; fi ;;
           *) echo "$verb $unit" >>${root}/calls ;;
         esac\n`;
       writeFileSync(join(root, 'bin/systemctl'), program, { mode: 0o755 });
@@ -185,6 +185,33 @@ describe('the shared shell', () => {
       expect((await runShell(body, { needs, path })).changes).toEqual([]);
       expect((await runShell(`${body} reload`, { needs, path })).changes).toEqual(['service a.service reload']);
       expect(read('calls')).toBe('reload a.service\n');
+    });
+
+    /** Runs the body while the unit `a` is active. `write` changes the unit's file. */
+    function runWithUnit(path: string, body: string, mode: 'check' | 'apply' = 'apply') {
+      for (const state of ['enabled', 'active']) writeFileSync(join(root, `a.${state}`), '');
+      const setup = `PENDING=${root}/pending; write() { ensure_file ${root}/$1 0644 ${OWNER} echo new; }`;
+      return runShell(`${setup}; ${body}`, { mode, needs, path });
+    }
+
+    it('restarts a unit whose file has changed, even if the script was cut off after the change', async () => {
+      const path = fakeSystemctl();
+      const files = 'with_restart a write first; with_reload a write second';
+      const planned = await runWithUnit(path, `${files}; ensure_service a`, 'check');
+      expect([planned.changes.at(-1), existsSync(join(root, 'pending'))]).toEqual(['service a restart', false]);
+      await runWithUnit(path, files);
+      expect((await runWithUnit(path, `${files}; ensure_service a`)).changes).toEqual(['service a restart']);
+      expect((await runWithUnit(path, `${files}; ensure_service a`)).changes).toEqual([]);
+    });
+
+    it('reports a restart that a deploy must not do, until anybody has restarted the unit', async () => {
+      const path = fakeSystemctl();
+      const deploy = 'with_later_restart a write first; ensure_service a; report_later_restart a';
+      writeFileSync(join(root, 'invocation'), 'one');
+      expect((await runWithUnit(path, deploy)).changes.at(-1)).toMatch('only after a restart');
+      expect(await runWithUnit(path, deploy)).toMatchObject({ changes: [], facts: { 'restart-needed': 'a' } });
+      writeFileSync(join(root, 'invocation'), 'two');
+      expect([(await runWithUnit(path, deploy)).output, existsSync(join(root, 'calls'))]).toEqual(['', false]);
     });
 
     it('fails when a unit does not start, unless START_SECONDS lets systemd try again', async () => {
