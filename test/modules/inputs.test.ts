@@ -31,7 +31,11 @@ const CHOOSABLE: Record<string, HostReport[]> = {
 };
 
 /** Returns the inputs that the worker's choice adds to a step. */
-function listChosenInputs({ script, choice, work }: ScriptStep): Inputs | undefined {
+function listChosenInputs({
+  script,
+  choice,
+  work,
+}: Pick<ScriptStep, 'script' | 'choice' | 'work'>): Inputs | undefined {
   const module = MODULES.find(({ name }) => script.startsWith(`${name}/`));
   const reports = REPAIRABLE[script];
   if (reports !== undefined) return module?.chooseRepair?.(inventory, reports, '')?.choice?.inputs;

@@ -69,25 +69,10 @@ const formatLsn = (lsn: number): string =>
 
 /**
  * Chooses which of the `remaining` hosts replaces a lost primary. That is the replica with the newest timeline and the most WAL.
- * All remaining nodes must respond, because Patroni promotes no node without a majority.
+ * The script checks that none of the RIVALS is ahead of that replica. Rivals are the candidates, and the nodes whose status is unknown.
  */
 export function choosePromotion(cluster: Cluster, remaining: readonly string[]): Choice | Refusal {
-  const isRemaining = ({ host }: Pick<Patroni, 'host'>) => remaining.includes(host.name);
-  const patronis = cluster.patronis.filter(isRemaining);
-  const promoted = cluster.primaries.find(isRemaining);
-  if (promoted !== undefined) {
-    return {
-      reason: `Patroni has already promoted ${promoted.host.name}, so no emergency failover is needed.`,
-      fix: 'If the lost host is off, start it with `reboot <host> --hard`.',
-    };
-  }
-  const silent = patronis.find(({ problem }) => problem !== undefined);
-  if (silent !== undefined) {
-    return {
-      reason: `${silent.problem?.text}, so there may be no majority to promote a replica.`,
-      fix: `Bring ${silent.host.name} back first. If that is impossible, see "No majority" in README.md of the module.`,
-    };
-  }
+  const patronis = cluster.patronis.filter(({ host }) => remaining.includes(host.name));
   const candidates = patronis
     .flatMap((patroni) => toCandidate(cluster, patroni))
     .sort((a, b) => b.timeline - a.timeline || b.lsn - a.lsn || Number(b.isSynchronous) - Number(a.isSynchronous));
@@ -102,11 +87,12 @@ export function choosePromotion(cluster: Cluster, remaining: readonly string[]):
         'acknowledged writes may be lost',
         'Commits may not have waited for it, so these bytes and all later writes may be lost.',
       ];
+  const unknown = patronis.flatMap(({ host, problem }) => (problem === undefined ? [] : host.name));
   const lsn = formatLsn(best.lsn);
   return {
     inputs: {
       CHOSEN: best.host,
-      CANDIDATES: candidates.map(({ host }) => host),
+      RIVALS: [...candidates.map(({ host }) => host), ...unknown],
       PROMOTION: `promoted at ${lsn}, ${best.lag} bytes behind: ${loss}`,
       EXPLANATION: `${best.host} has the writes up to ${lsn}, ${best.lag} bytes less than the primary last reported. ${why}`,
     },

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { overlaps } from '../../../src/core/networks.ts';
 import { describeWithPython } from '../../helpers/tools.ts';
-import { listNeeds, loadFunctions, runShell, type Ran } from '../shell.ts';
+import { listNeeds, loadFunctions, runShell } from '../shell.ts';
 
 const K3S = ['lib.sh', 'preflight.sh', 'kubectl.sh', 'k3s/k3s.sh'];
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { silentReports, type Fault } from '../answers.ts';
-import { buildInventory, healthy, patroniJson, SERVERS, withFaults, withSilence } from './cluster.ts';
+import { buildInventory, healthy, patroniJson, SERVERS, withFaults } from './cluster.ts';
 
 const [PRIMARY, B, C] = ['db-master-01', 'db-slave-01', 'db-slave-02'];
 
@@ -114,10 +114,9 @@ describe('the replica that replaces a lost primary', () => {
     expect(promote(ours, {}, [{ name: 'reports', role: 'quorum_standby' }])).toMatch(OPEN);
   });
 
-  it.each([
-    ['Patroni has promoted one', withFaults([C, { 'postgresql.recovery': 'f' }]), `already promoted ${C}`],
-    ['a second node is unreachable', withSilence(PRIMARY, C), 'there may be no majority'],
-  ])('is not chosen if %s', (_, answers, reason) => {
-    expect(choose('promotion', answers)).toMatchObject({ reason: expect.stringContaining(reason) });
+  it('is chosen even if the status of the other replica is unknown, which the hosts then compare', () => {
+    const own = patroniJson(B, { timeline: 1, xlog: { received_location: 1 } });
+    const answers = silentReports(withFaults([B, { 'patroni.patroni': own }]), [PRIMARY, C]);
+    expect(choose('promotion', answers)).toMatchObject({ inputs: { CHOSEN: B, RIVALS: [B, C] } });
   });
 });

@@ -16,7 +16,7 @@ const INPUTS = {
   SERVER_ADDRESSES: ['127.0.0.2', '127.0.0.3', '127.0.0.4'],
   DATABASE: 'shop',
   CHOSEN: 'b',
-  CANDIDATES: ['b', 'c'],
+  RIVALS: ['b', 'c'],
   PROMOTION: 'promoted at 0/C8',
   EXPLANATION: 'b has the most writes.',
 };
@@ -140,10 +140,10 @@ describeWithPython()('promote-server.sh', () => {
     expect(ran.output).not.toContain('password-of-the-test');
   });
 
-  it('refuses if another candidate has got ahead since the worker chose', async () => {
+  it.each(['b', 'c'] as const)('refuses on %s if a rival has got ahead since the worker chose', async (own) => {
     await open({ c: { received: 300 } });
-    const { exitCode, facts } = await run('b', 'apply');
-    expect([exitCode, facts.reason, requests]).toEqual([69, 'c now has newer data than b.', []]);
+    const { exitCode, facts } = await run(own, 'apply');
+    expect([exitCode, facts.reason, requests]).toEqual([69, 'c has newer data than b.', []]);
   });
 
   it.each([
@@ -158,8 +158,9 @@ describeWithPython()('promote-server.sh', () => {
     expect([exitCode, facts.reason, requests]).toEqual([69, expect.stringContaining(reason), []]);
   });
 
-  it('does nothing if Patroni has promoted a node meanwhile', async () => {
+  it('refuses in a preview if Patroni has promoted a node, and does nothing if that happens later', async () => {
     await open({ c: { leads: true } });
+    expect((await run('b', 'check')).facts.reason).toMatch('Patroni has already promoted c');
     const applied = await run('b', 'apply');
     expect([applied.exitCode, applied.facts['new-leader'], requests]).toEqual([0, '127.0.0.4', []]);
   });

@@ -12,7 +12,10 @@ describe('the node that a failover takes out', () => {
     ['the last node if an unknown host leads the first queue', 'elsewhere', 'queue-03'],
   ])('is %s, and the test writes are told', (_, leader, host) => {
     const answers = withFaults(['queue-01', { 'queues.first-leader': leader }]);
-    expect([choose('failover', answers), choose('probe', answers)]).toEqual([{ hosts: [host] }, { inputs: { LEAVING: host } }]);
+    expect([choose('failover', answers), choose('probe', answers)]).toEqual([
+      { hosts: [host] },
+      { inputs: { LEAVING: host } },
+    ]);
   });
 
   it('is refused if no node responds', () => {

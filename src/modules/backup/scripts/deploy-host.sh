@@ -34,19 +34,16 @@ deploy_directories() {
 
 # A stream never ends by itself, so it is restarted when its unit has changed.
 deploy_units() {
-  local source action before=$CHANGES
+  local source
   # Barman needs this directory when a person runs it. In its sandbox, each series has a directory of its own at this path.
   local locks='ExecStartPre=+install -d -o barman -m 0700 /run/keybuzz-barman'
-  action=$(read_pending keybuzz-stream)
-  note_pending keybuzz-stream restart
-  ensure_unit stream@.service job_unit stream 'Stream the changes of %i' "$locks" Restart=always RestartSec=3 \
+  with_restart keybuzz-stream ensure_unit stream@.service job_unit stream 'Stream the changes of %i' "$locks" Restart=always RestartSec=3 \
     '' '[Install]' WantedBy=multi-user.target
-  if ((CHANGES > before)); then action=restart; fi
   ensure_unit upkeep@.service job_unit upkeep 'Look after the backups of %i' Type=oneshot TimeoutStartSec=1h
   ensure_unit upkeep@.timer timer_unit minutely
   deploy_jobs
   for source in "${STREAMED[@]}"; do
-    if unit_is "keybuzz-stream@$source.service" active; then ensure_service "keybuzz-stream@$source.service" "$action"; fi
+    if unit_is "keybuzz-stream@$source.service" active; then ensure_service "keybuzz-stream@$source.service" "$(read_pending keybuzz-stream)"; fi
   done
   clear_pending keybuzz-stream
 }
@@ -75,18 +72,17 @@ deploy_source() {
   ensure_quietly "$SETTINGS_DIRECTORY/$1.pgpass" 0600 barman:barman run_python passwords.print_pgpass "$1"
 }
 
-deploy_receiver() {
-  local action before=$CHANGES
-  action=$(read_pending "$RECEIVER_UNIT")
-  note_pending "$RECEIVER_UNIT" restart
+ensure_receiver_files() {
   ensure_file /etc/default/restic-rest-server 0644 root:root receiver_settings
   ensure_quietly "$SETTINGS_DIRECTORY/htpasswd" 0640 root:restic-rest-server run_python passwords.print_htpasswd keybuzz "${SOURCES[@]}"
   ensure_drop_in "$RECEIVER_UNIT" "${HARDENING[@]}" "ReadWritePaths=$VOLUME/pushed" CapabilityBoundingSet= \
     'RestrictAddressFamilies=AF_INET AF_INET6' 'SystemCallFilter=~@privileged'
-  if ((CHANGES > before)); then action=restart; fi
+}
+
+deploy_receiver() {
+  with_restart "$RECEIVER_UNIT" ensure_receiver_files
   ensure_mount_dependency "$RECEIVER_UNIT" "$VOLUME"
-  ensure_service "$RECEIVER_UNIT" "$action"
-  clear_pending "$RECEIVER_UNIT"
+  ensure_service "$RECEIVER_UNIT"
 }
 
 main() {

@@ -34,7 +34,7 @@ restart_patroni() {
 back_to_raft() {
   ensure_patroni_config raft
   restart_patroni
-  clear_pending "$PATRONI_UNIT"
+  clear_pending "$MIGRATION"
   if wait_for 60 in_store; then set_setting "{\"$MIGRATION\": \"pausing\"}"; fi
 }
 
@@ -43,7 +43,7 @@ move_node() {
   require_pause
   before=$(ask_own_sql postgres <<<"$SERVER_SQL") || fail "PostgreSQL on this host is not responding." "See status postgresql."
   if [[ $PART == primary ]]; then set_setting "{\"$MIGRATION\": \"moved\"}"; fi
-  note_pending "$PATRONI_UNIT" restart
+  note_pending "$MIGRATION" restart
   ensure_patroni_config etcd3
   restart_patroni
   if ! wait_for 60 in_store; then
@@ -55,7 +55,7 @@ move_node() {
   if [[ $(ask_own_sql postgres <<<"$SERVER_SQL") != "$before" ]]; then
     fail "PostgreSQL on this host was restarted or has changed its timeline." "See journalctl -u $PATRONI_UNIT."
   fi
-  clear_pending "$PATRONI_UNIT"
+  clear_pending "$MIGRATION"
 }
 
 main() {
@@ -63,8 +63,8 @@ main() {
   require_ours
   if is_primary_here; then role=primary; fi
   if [[ $role != "$PART" ]]; then return 0; fi
-  # A pending restart means that an earlier run was interrupted before it.
-  if [[ $(read_store) == etcd3 && $(read_pending "$PATRONI_UNIT") != restart ]]; then return 0; fi
+  # A pending restart means that an earlier run was interrupted before it. The note has its own name, so that a deploy ignores it.
+  if [[ $(read_store) == etcd3 && $(read_pending "$MIGRATION") != restart ]]; then return 0; fi
   require_same_settings
   ensure_store_packages etcd3
   if applying; then

@@ -7,7 +7,7 @@
 # Changes: asks Patroni to fail over to this host's node, which becomes the primary.
 
 main() {
-  PYTHON_INPUTS+=(lost "$LOST" chosen "$CHOSEN" candidates "${CANDIDATES[*]}" promotion "$PROMOTION" explanation "$EXPLANATION")
+  PYTHON_INPUTS+=(lost "$LOST" chosen "$CHOSEN" rivals "${RIVALS[*]}" promotion "$PROMOTION" explanation "$EXPLANATION")
   run_python promotion.promote "${SERVERS[@]}"
 }
 

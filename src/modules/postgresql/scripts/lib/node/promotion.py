@@ -48,7 +48,10 @@ def read_position(name, address):
     """Returns a node's timeline and how far its WAL goes. Refuses without an answer, as there may be no majority."""
     status, text = ask_patroni(address, "/patroni")
     if not status:
-        refuse(f"Patroni on {name} is not responding to {INPUTS['host']}.", f"Bring {name} back, then resume the run.")
+        refuse(
+            f"Patroni on {name} is not responding to {INPUTS['host']}, so there may be no majority.",
+            f'Bring {name} back first. If that is impossible, see "No majority" in README.md of the module.',
+        )
     values = (
         look_up(text, "timeline"),
         *(look_up(text, "xlog", f"{kind}_location") for kind in ("received", "replayed")),
@@ -58,11 +61,11 @@ def read_position(name, address):
 
 
 def require_most_recent(remaining):
-    """Refuses if another candidate has received more writes than this node since the worker compared them."""
-    positions = {name: read_position(name, address) for name, address in remaining.items()}
-    for name in INPUTS["candidates"].split():
-        if positions[name] > positions[INPUTS["host"]]:
-            refuse(f"{name} now has newer data than {INPUTS['host']}.", "Resume the run, which chooses again.")
+    """Refuses if a rival has more writes than the chosen node. All hosts test that, so that a resume runs on all."""
+    positions, chosen = {name: read_position(name, address) for name, address in remaining.items()}, INPUTS["chosen"]
+    for name in INPUTS["rivals"].split():
+        if positions[name] > positions[chosen]:
+            refuse(f"{name} has newer data than {chosen}.", "Resume the run, so that KeyBuzz chooses again.")
 
 
 def report_primary(name, address, seconds):
@@ -80,14 +83,19 @@ def promote(*servers):
     host, lost, remaining = INPUTS["host"], INPUTS["lost"], parse_pairs(servers)
     addresses, lost_address = list(remaining.values()), remaining.pop(lost)
     find_primary = lambda: next((node for node in remaining.items() if is_primary(node[1])), None)  # noqa: E731
-    if applying() and (primary := find_primary()):
+    if primary := find_primary():
+        if not applying():
+            refuse(
+                f"Patroni has already promoted {primary[0]}, so no emergency failover is needed.",
+                f"If {lost} is off, start it with reboot {lost} --hard, then check status postgresql.",
+            )
         report_primary(*primary, 0)
         return
     require_lost(lost, lost_address)
-    if host != INPUTS["chosen"]:
-        return
     require_no_outsider(addresses)
     require_most_recent(remaining)
+    if host != INPUTS["chosen"]:
+        return
     change("primary", "postgresql", INPUTS["promotion"])
     print("|", INPUTS["explanation"])
     if not applying():
