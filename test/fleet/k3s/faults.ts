@@ -57,6 +57,7 @@ const test = 'test/modules/k3s/assess.test.ts';
 
 /** Checks that no fault on test hosts can change. */
 const FIXTURES: readonly Fixture[] = [
+  { check: 'current-settings', test, because: 'only a deploy makes it warn' },
   { check: 'ingress', test, because: 'an outage of the ingress alone can only be simulated' },
 ];
 

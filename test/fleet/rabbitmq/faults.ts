@@ -125,6 +125,11 @@ const test = 'test/modules/rabbitmq/assess.test.ts';
 
 const FIXTURES: readonly Fixture[] = [
   { check: 'partitions', test, because: 'nodes take a minute to notice a cut' },
+  {
+    check: 'current-settings',
+    test,
+    because: 'only a deploy makes it warn, which test/fleet/rabbitmq/rabbitmq.test.ts shows',
+  },
   { check: 'feature-flags', test, because: 'a flag that is on stays on' },
 ];
 

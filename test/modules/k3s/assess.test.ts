@@ -182,7 +182,11 @@ describe('the checks of k3s', () => {
   });
 
   it('passes checks that do not depend on an unreachable worker', () => {
-    expect(notPassing(withSilence('k8s-worker-01'))).toEqual(['ingress: unknown', 'room: unknown']);
+    expect(notPassing(withSilence('k8s-worker-01'))).toEqual([
+      'ingress: unknown',
+      'current-settings: unknown',
+      'room: unknown',
+    ]);
   });
 
   it('reports a fault even when another host is unreachable', () => {

@@ -29,6 +29,7 @@ const NOT_ASSESSED = /^(?:broker\.cluster_name|entry\.up|queues\.leaders)$/;
 
 /** Each fault, and exactly the checks that must detect it. */
 const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
+  ['a deploy without a restart', [['queue-02', { 'restart-needed': 'rabbitmq-server' }]], ['current-settings: warn']],
   [
     'a node that another one sees down',
     [['queue-01', { 'broker.nodes': nodesJson({ 'queue-03': { running: false } }) }]],
@@ -247,7 +248,11 @@ describe('the checks of rabbitmq', () => {
     const stopped = { ...SILENT_BROKER, broker: 'stopped', amqp: 'stopped' };
     const results = assessAnswers(withFaults(['queue-02', stopped]));
     expect(results.find(({ check }) => check === 'in-service')?.text).toContain('RabbitMQ is not running on queue-02');
-    expect(results.filter(({ answer }) => answer === 'pass').map(({ check }) => check)).toEqual(['entry', 'disk']);
+    expect(results.filter(({ answer }) => answer === 'pass').map(({ check }) => check)).toEqual([
+      'entry',
+      'current-settings',
+      'disk',
+    ]);
   });
 
   it.each(servers)('passes no check when %s is unreachable', (host) => {
