@@ -280,7 +280,10 @@ export interface Module {
     reports: readonly HostReport[],
     wanted: NamedRepair | string,
   ) => ChosenRepair | undefined;
-  /** Makes the choice that a step on these `hosts` names in its field `choice`. Returns a refusal if the reports allow no choice. */
+  /**
+   * Makes a choice for a step, such as which replica to promote. `name` is the step's field `choice`, and `hosts` are the step's
+   * hosts. Returns a refusal if the reports allow no choice.
+   */
   choose?: (
     inventory: Inventory,
     reports: readonly HostReport[],

@@ -54,7 +54,7 @@ const WorkBase = StepBase.extend({
   undoes: z.string().optional(),
   /** If the step fails, the run reports the failure and goes on. */
   mayFail: z.boolean().optional(),
-  /** The step skips hosts for which the approved preview shows no change, so no other host can become its target meanwhile. */
+  /** The step only runs on hosts for which the approved plan shows a change. So it can't move to another host after the approval. */
   onlyChanged: z.boolean().optional(),
 });
 

@@ -9,14 +9,14 @@ import { listStores } from './store-checks.ts';
 const SEE_STATUS = 'Type `status postgresql` to see all checks.';
 
 /**
- * Chooses the store of a new node, which is that of the other nodes. Only a new cluster uses the store of platform.yaml. While a
- * migration is unfinished, a new node joins etcd, because only the nodes in etcd may elect a primary. STORE is empty if
- * a node that could not be checked may be the only one with a store.
+ * Chooses Patroni's store (RAFT or etcd) for a new node. A new node uses the store of the existing nodes, and only a new cluster uses
+ * the store of platform.yaml. While a migration is unfinished, a new node joins etcd, because only the nodes in etcd may elect a
+ * primary. STORE is empty if no checked node has a store, and another node could not be checked.
  */
 export function chooseForDeploy(cluster: Cluster): Choice | Refusal {
   const [problem] = cluster.missingPrimary;
   if (problem !== undefined && cluster.primaries.length > 1) {
-    return { reason: `${problem.text}.`, fix: 'Decide on the hosts whose data to keep.' };
+    return { reason: `${problem.text}.`, fix: 'Log in to the hosts, and decide which primary has the data to keep.' };
   }
   const store = listStores(cluster).at(-1);
   const isNew = store === undefined && cluster.setups.every((setup) => setup.problem === undefined);
@@ -52,8 +52,8 @@ function toCandidate(cluster: Cluster, patroni: Patroni): Candidate[] {
 }
 
 /**
- * True if the best candidate has every acknowledged write, because it has all that a synchronous replica has. With quorum commit,
- * any one replica of the quorum may be the only one with a write, so all of them must be candidates.
+ * True if the best candidate has every acknowledged write. That is certain if a synchronous replica is among the candidates. With
+ * quorum commit, a write may exist on only one replica of the quorum, so every such replica must be a candidate.
  */
 function hasAllCommits(patronis: readonly Patroni[], candidates: readonly Candidate[]): boolean {
   const isCandidate = ({ name }: Member) => candidates.some(({ member }) => member.name === name);
@@ -85,7 +85,7 @@ export function choosePromotion(cluster: Cluster, remaining: readonly string[]):
       ]
     : [
         'acknowledged writes may be lost',
-        'Commits may not have waited for it, so these bytes and all later writes may be lost.',
+        `Commits may not have waited for ${best.host}. The missing bytes may be lost, and so may all writes since that report.`,
       ];
   const unknown = patronis.flatMap(({ host, problem }) => (problem === undefined ? [] : host.name));
   const lsn = formatLsn(best.lsn);

@@ -82,7 +82,7 @@ const SERVER = {
     'queues.stopped': flag().optional(),
     /** The fullest queues of each kind, and how many have no statistics. */
     'queues.backlog': json(z.object({ largest: Queues, unconsumed: Queues, dead: Queues, uncounted: z.number() })),
-    /** The host that leads the first quorum queue, by virtual host and name. It is missing without any queue. */
+    /** The host that leads the first quorum queue, if there is one. Queues are sorted by virtual host, then by name. */
     'queues.first-leader': text.optional(),
     /** Missing without any queue. */
     'queues.leaders': groups(z.object({ host: text, leads: wholeNumber })).optional(),

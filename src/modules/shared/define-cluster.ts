@@ -157,7 +157,7 @@ function restartTasks<R extends string>(
   return { leave: [measure(probe.start), leave], rejoin: [rejoin, measure(probe.stop)] };
 }
 
-/** Turns the choice of a node into the input LEAVING of the test writes, which can then aim at that node. */
+/** Passes the name of the chosen node to the test writes as the input LEAVING, so that they can write to that node. */
 function tellProbe<State>(choose: (state: State) => Choice | Refusal): Choose<State> {
   return (state) => {
     const choice = choose(state);

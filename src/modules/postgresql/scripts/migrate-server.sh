@@ -63,7 +63,8 @@ main() {
   require_ours
   if is_primary_here; then role=primary; fi
   if [[ $role != "$PART" ]]; then return 0; fi
-  # A pending restart means that an earlier run was interrupted before it. The note has its own name, so that a deploy ignores it.
+  # A pending restart means that an earlier migration stopped before it restarted Patroni. The restart is noted under
+  # $MIGRATION instead of Patroni's unit, so that a deploy doesn't restart Patroni.
   if [[ $(read_store) == etcd3 && $(read_pending "$MIGRATION") != restart ]]; then return 0; fi
   require_same_settings
   ensure_store_packages etcd3

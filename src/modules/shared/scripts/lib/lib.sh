@@ -16,7 +16,8 @@ umask 022
 
 # Number of changes printed so far; callers compare it before and after a function to see whether that changed anything.
 CHANGES=0
-# The unit and the action that each change calls for right now. See with_restart in system.sh.
+# While with_reload or with_restart in system.sh runs a command, this list holds the unit and the action, such as
+# (haproxy.service reload). Any change then marks that action as pending.
 AFFECTED=()
 DIFF_LINES_MAX=60
 # Temporary files and directories, removed on exit.

@@ -12,8 +12,8 @@
 #   node_confirm_choice*  refuses if the reason why the worker has chosen this node for a failover or drill no longer holds
 #   node_serves           succeeds if the node responds and works in the cluster
 #   node_can_leave*       refuses if the cluster can't spare the node now. It may set CAVEAT, which the approver must know
-#   node_leave*           switches over or drains, and prints that as a change. It does nothing on a replica. For a change of
-#                         the kind `primary` or `writer`, the worker requires the checks that gate a failover
+#   node_leave*           switches over or drains, and prints that as a change. It does nothing on a replica. If the change has
+#                         the kind `primary` or `writer`, the preflight checks of a failover must pass
 #   node_before_stop*     does whatever else has to happen before the node stops
 #   node_replaced         succeeds once the other nodes serve without this one
 #   node_rejoin           starts, revives or uncordons the node, and waits until it is in sync

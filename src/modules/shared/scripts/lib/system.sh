@@ -191,8 +191,8 @@ install_as_planned() {
 
 unit_is() { systemctl --quiet "is-$2" "$1" 2>/dev/null; }
 
-# ensure_service <unit> [restart|reload]: enables and starts the unit, or does the action that is named or pending. A unit that
-# fails at first has START_SECONDS, if the script sets them, to come up, because systemd starts it again (Restart=).
+# ensure_service <unit> [restart|reload]: enables and starts the unit, or does the action that is named or pending. If the
+# first start fails, systemd may retry it (Restart=). If the script sets START_SECONDS, the function waits that long for the unit.
 ensure_service() {
   local unit=$1 action=${2:-$(read_pending "$1")}
   if applying; then release_unit "$unit"; fi

@@ -45,7 +45,7 @@ def require_no_outsider(addresses):
 
 
 def read_position(name, address):
-    """Returns a node's timeline and how far its WAL goes. Refuses without an answer, as there may be no majority."""
+    """Returns a node's timeline and how far its WAL goes. Refuses if the node's Patroni doesn't respond."""
     status, text = ask_patroni(address, "/patroni")
     if not status:
         refuse(
@@ -61,7 +61,10 @@ def read_position(name, address):
 
 
 def require_most_recent(remaining):
-    """Refuses if a rival has more writes than the chosen node. All hosts test that, so that a resume runs on all."""
+    """Refuses if another replica has more WAL than the chosen replica.
+
+    Every host runs this test, so every host refuses. A resumed run then repeats the step on the newly chosen host, too.
+    """
     positions, chosen = {name: read_position(name, address) for name, address in remaining.items()}, INPUTS["chosen"]
     for name in INPUTS["rivals"].split():
         if positions[name] > positions[chosen]:

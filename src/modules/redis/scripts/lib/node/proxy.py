@@ -54,7 +54,10 @@ def print_entry(*members):
 
 
 def report_servers():
-    """HAProxy also closes connections while it has no single primary. Its statistics tell that from a hang."""
+    """Reports which nodes HAProxy marks as up.
+
+    HAProxy closes connections unless exactly one node is up. The list shows whether that is why Redis is silent.
+    """
     from web import request
 
     with suppress(OSError):

@@ -140,7 +140,8 @@ class Unit(Service):
     def execute_like(self, pid, command, stdin="", seconds=10):
         """Like `execute`, but only where this process of the service runs, and as its user.
 
-        Use this for a command that the process has chosen, because the process may be root in a Kubernetes pod.
+        Use this if the command comes from the process's command line. Otherwise a process in a Kubernetes pod could
+        make us run its command as root on the host.
         """
         with suppress(OSError, KeyError, TypeError):
             if os.path.samefile(f"/proc/{pid}/root", "/"):
