@@ -58,7 +58,7 @@ const pods: Check<State> = {
       findings,
       value: { ok: sum(({ ready, wanted }) => Math.min(ready, wanted)), of: sum(({ wanted }) => wanted) },
       passText: 'No pod has a problem',
-      apps: state.all,
+      details: state.all && { apps: state.all },
     };
   },
 };

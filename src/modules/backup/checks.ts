@@ -88,7 +88,7 @@ export const CHECKS: Check<Backups>[] = [
       return {
         findings: testJobs(backups),
         value: { ok: scheduled.length, of: backups.sources.length },
-        ...(backups.host.problem === undefined && { backups: summarize(backups) }),
+        ...(backups.host.problem === undefined && { details: { backups: summarize(backups) } }),
       };
     },
   },

@@ -48,8 +48,8 @@ function withWaitingHosts(check: Check<Fleet>): Check<Fleet> {
     ...check,
     assess(fleet) {
       const days = fleet.hosts.flatMap(({ known }) => known['updates.days'] ?? []);
-      const updates = days.length === 0 ? undefined : { hosts: days.length, days: Math.max(...days) };
-      return { ...check.assess(fleet), updates };
+      const details = days.length === 0 ? undefined : { updates: { hosts: days.length, days: Math.max(...days) } };
+      return { ...check.assess(fleet), details };
     },
   };
 }
@@ -64,7 +64,7 @@ function withVitals(check: Check<Fleet>): Check<Fleet> {
       const vitals = Object.fromEntries(
         fleet.hosts.map((report) => [report.host.name, readVitals(report, failsOn(report))]),
       );
-      return { ...check.assess(fleet), vitals };
+      return { ...check.assess(fleet), details: { vitals } };
     },
   };
 }

@@ -53,7 +53,7 @@ export const CHECKS: Check<Fleet>[] = [
     ...running,
     assess(fleet) {
       const lists = fleet.hosts.flatMap(({ host, services }) => (services ? [[host.name, services] as const] : []));
-      return { ...running.assess(fleet), services: Object.fromEntries(lists) };
+      return { ...running.assess(fleet), details: { services: Object.fromEntries(lists) } };
     },
   },
   urls,

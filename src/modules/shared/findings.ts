@@ -80,11 +80,11 @@ export interface Assessment {
   outsiders?: readonly string[];
   faulty?: CheckResult['faulty'];
   unreplicated?: CheckResult['unreplicated'];
-  vitals?: CheckResult['vitals'];
-  services?: CheckResult['services'];
-  apps?: CheckResult['apps'];
-  backups?: CheckResult['backups'];
-  updates?: CheckResult['updates'];
+  /**
+   * The fields of the result that only one module has, such as `vitals`. They are copied to the top level of the result, because
+   * the run log and `--json` have them there.
+   */
+  details?: Pick<CheckResult, 'vitals' | 'services' | 'apps' | 'backups' | 'updates'> | undefined;
 }
 
 /** Most severe first: a fault counts even when another host doesn't answer. */
@@ -106,8 +106,7 @@ function listSeparate(findings: readonly Finding[]): NonNullable<CheckResult['se
 
 /** The most severe finding decides the answer. What several hosts report is listed once. */
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
-  const { value, passText = title, outsiders = [], faulty = [], vitals, services, apps, backups, updates } = assessment;
-  const { unreplicated = [] } = assessment;
+  const { value, passText = title, outsiders = [], faulty = [], unreplicated = [], details } = assessment;
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
   const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
@@ -130,11 +129,7 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
     ...(worst?.isCause && { cause: worst.text }),
     ...(findings.some(({ isOutage }) => isOutage) && { isOutage: true }),
     ...pickExplanation({ fix, repair, log: worst?.log }),
-    ...(vitals && { vitals }),
-    ...(services && { services }),
-    ...(apps && { apps }),
-    ...(backups && { backups }),
-    ...(updates && { updates }),
+    ...details,
   };
 }
 
