@@ -1,6 +1,6 @@
 import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
-import { matchNodes } from '../shared/checks.ts';
+import { matchNodes, skipStopped } from '../shared/checks.ts';
 import { flag, readReport, readReports, text, wholeNumber, type Report, type ReportOn } from '../shared/facts.ts';
 import type { Findings } from '../shared/findings.ts';
 import { NETWORK, type NetworkReport } from '../shared/network.ts';
@@ -46,6 +46,11 @@ export type Updater = ReportOn<typeof UPDATER> & { proxy: Proxy };
 
 /** The cluster as its nodes report it. */
 export interface Cluster extends Replicated<Server> {
+  /**
+   * The servers that a check tests if it gates nothing. A Redis that is stopped or hangs is left out, because `persistence` and the
+   * checks that gate a failover report it.
+   */
+  running: Server[];
   sentinels: Sentinel[];
   proxies: Proxy[];
   updaters: Updater[];
@@ -80,6 +85,7 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
   return {
     ...roles,
     missingPrimary: roles.missingPrimary.map((finding) => (roles.primaries.length > 1 ? { ...finding, fix } : finding)),
+    running: skipStopped(servers),
     sentinels,
     proxies,
     networks: readReports(NETWORK, site.servers, reports),

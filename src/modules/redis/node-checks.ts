@@ -1,4 +1,4 @@
-import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, skipStopped, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable, testMounted } from '../shared/disk.ts';
 import { attempt, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
@@ -18,13 +18,13 @@ const CONNECTION_SHARE_WARN = 0.8;
 
 const formatPercent = (share: number): string => `${Math.round(share * 100)}%`;
 
-/** Tests every Redis and every Sentinel, and counts them together. */
+/** Tests every Redis and every Sentinel that is not down, and counts them together. */
 function testBoth(
-  { servers, sentinels }: Cluster,
+  { running, sentinels }: Cluster,
   tests: { redis: (server: Server) => Findings; sentinel: (sentinel: Sentinel) => Findings },
 ): Assessment {
-  const redis = testEach(servers, tests.redis);
-  const sentinel = testEach(sentinels, tests.sentinel);
+  const redis = testEach(running, tests.redis);
+  const sentinel = testEach(skipStopped(sentinels), tests.sentinel);
   return {
     findings: [redis.findings, sentinel.findings],
     value: { ok: redis.value.ok + sentinel.value.ok, of: redis.value.of + sentinel.value.of },
@@ -52,7 +52,7 @@ function testSavedRole({ label, known }: Server, cluster: Cluster): Findings {
 
 /**
  * None of these gates a failover: a node with a failing disk or full memory must still be able to hand over, and an
- * adopted cluster may lack our settings.
+ * adopted cluster may lack our settings. Among these checks, only `persistence` reports a Redis that is down.
  */
 export const NODE_CHECKS: Check<Cluster>[] = [
   // redis.io, Redis persistence: INFO persistence
@@ -97,9 +97,9 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       `(fails at ${formatPercent(MEMORY_SHARE_MAX)}), and less than ${formatPercent(CONNECTION_SHARE_WARN)} of maxclients`,
     isCause: true,
     assess(cluster) {
-      const { servers } = cluster;
+      const { running } = cluster;
       let highest = 0;
-      const { findings } = testEach(servers, ({ label, facts }) => {
+      const { findings } = testEach(running, ({ label, facts }) => {
         const share = facts.used_memory / (facts.maxmemory || facts.total_system_memory);
         highest = Math.max(highest, share);
         const usage = `${label} uses ${formatPercent(share)} of its memory`;
@@ -107,7 +107,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       });
       const value = formatPercent(highest);
       return {
-        findings: [testWrites(cluster, 'memory'), findings, servers.map(testConnections)],
+        findings: [testWrites(cluster, 'memory'), findings, running.map(testConnections)],
         value,
         passText: `At most ${value} of the memory is used`,
       };
@@ -115,17 +115,17 @@ export const NODE_CHECKS: Check<Cluster>[] = [
   },
 
   // redis.io, Key eviction: eviction policies
-  eachNode('servers', {
+  eachNode('running', {
     id: 'eviction',
     title: 'Keys are never evicted',
     failure: 'Redis has a policy that evicts keys',
-    criterion: 'maxmemory-policy is noeviction on all nodes',
+    criterion: 'maxmemory-policy is noeviction on all running nodes',
     isSetting: true,
     manualFix:
       'Without eviction, a full Redis refuses writes. If it is well under `maxmemory` and not just a cache, set `maxmemory-policy noeviction` on each node.',
     test: ({ label, facts: { maxmemory_policy: policy } }) =>
       policy !== 'noeviction' && fail(`${label} has the eviction policy ${policy}`),
-    passText: 'The policy is noeviction on all nodes',
+    passText: 'The policy is noeviction on all running nodes',
   }),
 
   // redis.io, Redis security; High availability with Redis Sentinel: authentication
@@ -133,7 +133,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     id: 'password',
     title: 'Redis and Sentinel require a password',
     failure: 'Redis or Sentinel does not require a password',
-    criterion: 'every Redis and Sentinel rejects a PING without a password',
+    criterion: 'every running Redis and Sentinel rejects a PING without a password',
     isSetting: true,
     manualFix:
       "Plan a downtime: nodes, Sentinels, HAProxy, your apps and KeyBuzz's `redis.env` must all get the password together.",
@@ -147,7 +147,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       const closed = cluster.sentinels
         .filter(({ known }) => known.password === 'protected')
         .map(({ label }) => fail(`${label} has no password, so its protected mode rejects the other Sentinels`));
-      return { findings: [findings, closed], value, passText: 'Every Redis and Sentinel requires a password' };
+      return { findings: [findings, closed], value, passText: 'Every running Redis and Sentinel requires a password' };
     },
   },
 
@@ -157,8 +157,8 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     title: 'Roles and data survive a restart',
     failure: 'Redis or Sentinel loses its state on a restart',
     criterion:
-      'every Redis has an append-only file and would start in its current role, ' +
-      "and every Sentinel's file has the last failover",
+      'every running Redis has an append-only file and would start in its current role, ' +
+      "and every running Sentinel's file has the last failover",
     isSetting: true,
     manualFix:
       'Start Redis and Sentinel from files that they can rewrite. If the append-only file is off, run `CONFIG SET appendonly yes` before any restart.',
@@ -177,7 +177,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
         sentinel: (sentinel) =>
           !(sentinel.facts.saved && hasSaved(sentinel)) && fail(`${sentinel.label} could not save its state`),
       });
-      return { ...tested, passText: 'Every Redis and Sentinel saves its state' };
+      return { ...tested, passText: 'Every running Redis and Sentinel saves its state' };
     },
   },
 ];

@@ -122,8 +122,8 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     manualFix:
       'While both replicas are in sync, set `min-replicas-to-write 1` and `min-replicas-max-lag 10` on each node.',
     assess(cluster) {
-      const { servers, primary, missingPrimary } = cluster;
-      const { findings } = testEach(servers, (server) => [
+      const { running, primary, missingPrimary } = cluster;
+      const { findings } = testEach(running, (server) => [
         testSetting(server, 'min-replicas-to-write', REPLICA_COUNT),
         testSetting(server, 'min-replicas-max-lag', MIN_REPLICAS_MAX_LAG_MAX),
       ]);

@@ -16,6 +16,16 @@ export function testEach<One extends Report<unknown>>(
   return { findings: found.flat(), value: { ok: found.filter(({ length }) => length === 0).length, of: found.length } };
 }
 
+/**
+ * Leaves out the nodes whose program is stopped or hangs. A check that gates nothing may test only the remaining nodes, if another
+ * check of its module reports a node that is down. A node whose state is unknown stays in the list. If all nodes are down, they all
+ * stay, because a check must not pass without having tested a node.
+ */
+export function skipStopped<One extends Report<unknown>>(reports: One[]): One[] {
+  const others = reports.filter(({ problem }) => !problem?.stopped);
+  return others.length > 0 ? others : reports;
+}
+
 /** Like `testEach`, for hosts that stand in for each other: it names the faulty ones, so that the last good one is not restarted. */
 export function testPeers<One extends Report<unknown>>(
   reports: readonly One[],

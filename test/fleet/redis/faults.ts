@@ -13,10 +13,7 @@ const NO_TILT = `until ${sentinel('info sentinel')} | grep -q tilt:0; do sleep 0
 const signal = (unit: string, name: string): string => `systemctl kill --signal=${name} ${unit}`;
 
 /** The checks that fail without one of the replicas. */
-const REPLICATION_FAILS = { 'replica-links': 'fail', 'replication-lag': 'fail', 'min-replicas': 'fail' } as const;
-
-/** The checks that need both Redis and Sentinel to respond on every node. */
-const SETTINGS_FAIL = { password: 'fail', 'keeps-state': 'fail' } as const;
+const REPLICATION_FAILS = { 'replica-links': 'fail', 'replication-lag': 'fail' } as const;
 
 /** Faults of Redis, each injected as root on a host; `replica` is never the primary. */
 export const FAULTS: readonly InjectedFault[] = [
@@ -25,7 +22,7 @@ export const FAULTS: readonly InjectedFault[] = [
     on: 'replica',
     make: 'systemctl stop redis-server',
     undo: 'systemctl start redis-server',
-    turns: { ...REPLICATION_FAILS, persistence: 'fail', memory: 'fail', eviction: 'fail', ...SETTINGS_FAIL },
+    turns: { ...REPLICATION_FAILS, persistence: 'fail' },
   },
   {
     title: "a replica's Redis hangs, so its role is unknown",
@@ -35,9 +32,6 @@ export const FAULTS: readonly InjectedFault[] = [
     turns: {
       ...REPLICATION_FAILS,
       persistence: 'fail',
-      memory: 'fail',
-      eviction: 'fail',
-      ...SETTINGS_FAIL,
       'one-primary': 'unknown',
       'haproxy-points-to-primary': 'unknown',
       'update-primary': 'unknown',
@@ -52,6 +46,7 @@ export const FAULTS: readonly InjectedFault[] = [
     turns: {
       ...REPLICATION_FAILS,
       'one-primary': 'fail',
+      'min-replicas': 'fail',
       'keeps-state': 'fail',
       'haproxy-points-to-primary': 'fail',
       'update-primary': 'fail',
@@ -68,7 +63,6 @@ export const FAULTS: readonly InjectedFault[] = [
       'sentinel-peers': 'fail',
       tilt: 'fail',
       settled: 'fail',
-      ...SETTINGS_FAIL,
     },
   },
   {

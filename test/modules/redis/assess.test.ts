@@ -1,7 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
+import { listGating } from '../../../src/modules/contract/checks.ts';
+import { redis } from '../../../src/modules/redis/index.ts';
 import type { Fault } from '../answers.ts';
+import { describeVerdict } from '../verdict.ts';
 import { healthy, notPassing, peersSeenBy, assessAnswers, withFaults, withSilence } from './cluster.ts';
 import { FAULTS, SILENT_REDIS } from './faults.ts';
+import { NODES } from './outages.ts';
 
 const STOPPED = { redis: 'stopped', sentinel: 'stopped' };
 
@@ -187,6 +191,18 @@ describe('the checks of redis', () => {
       text: 'no password; cut off',
     });
   });
+
+  it.each(NODES.flatMap((host) => ['stopped', 'silent'].map((state) => [host, state] as const)))(
+    'is not healthy, and refuses a failover, while Redis or Sentinel on %s is %s',
+    (host, state) => {
+      for (const facts of [{ ...SILENT_REDIS, redis: state }, { sentinel: state }]) {
+        const results = assessAnswers(withFaults([host, facts]));
+        const reporting = results.filter(({ answer, stopped }) => answer === 'fail' && stopped?.[0]?.host === host);
+        expect(describeVerdict(redis, results)).toMatch(new RegExp(`^(?:degraded|down): .* on ${host}`));
+        expect(reporting.some(({ check }) => listGating(redis.checks, 'failover').includes(check))).toBe(true);
+      }
+    },
+  );
 
   it('fails every check of the servers when all servers are stopped', () => {
     const stopped = ['redis-01', 'redis-02', 'redis-03'].map((host): Fault => [

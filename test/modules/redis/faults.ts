@@ -1,3 +1,5 @@
+import { CHECKS } from '../../../src/modules/redis/checks.ts';
+import { SENTINEL_CHECKS } from '../../../src/modules/redis/sentinel-checks.ts';
 import type { Fault } from '../answers.ts';
 import { healthy, peersSeenBy } from './cluster.ts';
 
@@ -8,7 +10,10 @@ export const SILENT_REDIS = Object.fromEntries(
     .map((key) => [key, '']),
 );
 
-const settings = (answer: string) => ['eviction', 'password', 'keeps-state'].map((check) => `${check}: ${answer}`);
+/** The checks that need an answer from every Redis. Only the Sentinels' checks and `entry-follows` can do without. */
+const CHECKS_OF_SERVERS = CHECKS.filter(
+  (check) => !SENTINEL_CHECKS.includes(check) && check.id !== 'entry-follows',
+).map(({ id }) => id);
 
 /** Each fault, and exactly the checks that must detect it. */
 export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
@@ -185,14 +190,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
       ['redis-03', { ...SILENT_REDIS, redis: 'stopped' }],
       ['redis-01', { 'redis.replicas': 'ip=10.0.0.124,port=6379,state=online,offset=54455,lag=0' }],
     ],
-    [
-      'replica-links: fail',
-      'replication-lag: fail',
-      'min-replicas: fail',
-      'persistence: fail',
-      'memory: fail',
-      ...settings('fail'),
-    ],
+    ['replica-links: fail', 'replication-lag: fail', 'persistence: fail'],
   ],
   [
     'a replica that hangs, so that its role is unknown',
@@ -201,10 +199,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
       'one-primary: unknown',
       'replica-links: fail',
       'replication-lag: fail',
-      'min-replicas: fail',
       'persistence: fail',
-      'memory: fail',
-      ...settings('fail'),
       'haproxy-points-to-primary: unknown',
       'update-primary: unknown',
     ],
@@ -212,29 +207,19 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   [
     'a stopped Sentinel',
     [['redis-03', { sentinel: 'stopped' }]],
+    ['sentinels-agree: fail', 'ckquorum: fail', 'sentinel-peers: fail', 'tilt: fail', 'settled: fail'],
+  ],
+  [
+    'an eviction policy while another node is stopped',
     [
-      'sentinels-agree: fail',
-      'ckquorum: fail',
-      'sentinel-peers: fail',
-      'tilt: fail',
-      'settled: fail',
-      'password: fail',
-      'keeps-state: fail',
+      ['redis-02', { 'redis.maxmemory_policy': 'allkeys-lru' }],
+      ['redis-03', { ...SILENT_REDIS, redis: 'stopped' }],
     ],
+    ['replica-links: fail', 'replication-lag: fail', 'persistence: fail', 'eviction: fail'],
   ],
   [
     'another password',
     [['redis-03', { ...SILENT_REDIS, redis: 'wrong-password' }]],
-    [
-      'one-primary: unknown',
-      'replica-links: unknown',
-      'replication-lag: unknown',
-      'min-replicas: unknown',
-      'persistence: unknown',
-      'memory: unknown',
-      ...settings('unknown'),
-      'haproxy-points-to-primary: unknown',
-      'update-primary: unknown',
-    ],
+    CHECKS_OF_SERVERS.map((check) => `${check}: unknown`),
   ],
 ];
