@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
+import { eachNodeIn, listHosts, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { compareVersions, attempt, cause, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -58,7 +58,7 @@ const nodes: Check<Cluster> = {
     const { ours, outsiders } = matchHosts(cluster, listNodes(cluster));
     const unready = ours.filter(({ ready }) => ready !== 'True').map(({ name }) => name);
     const ready = new Set(ours.map(({ name }) => name).filter((name) => !unready.includes(name)));
-    const names = [...cluster.masters, ...cluster.workers].map(({ host }) => host.name);
+    const names = listHosts([...cluster.masters, ...cluster.workers]);
     const total = names.length;
     return {
       findings,
@@ -71,7 +71,7 @@ const nodes: Check<Cluster> = {
 };
 
 function testVoters({ masters, isKubeadm }: Cluster, listed: readonly Node[]): Findings {
-  const names = masters.map(({ host }) => host.name);
+  const names = listHosts(masters);
   const nonVoters = names.filter((name) => !listed.some((node) => node.name === name && node.voter === 'True'));
   const extraMasters = listed.filter(({ name, master }) => master && !names.includes(name)).map(({ name }) => name);
   return [

@@ -1,4 +1,4 @@
-import { eachNodeIn, type Check } from '../shared/checks.ts';
+import { eachNodeIn, listHosts, type Check } from '../shared/checks.ts';
 import { cause, fail, unknown, type Assessment } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Startup } from './cluster.ts';
@@ -24,7 +24,7 @@ function describeOutage(nodes: readonly Startup[]): string {
 
 function assessBootstrap(cluster: Cluster): Assessment {
   const { startups } = cluster;
-  const running = startups.filter(hasQuorum).map(({ host }) => host.name);
+  const running = listHosts(startups.filter(hasQuorum));
   const restoring = startups.filter(({ known }) => known['mariadb.position'] === 'restoring');
   if (restoring.length > 0) {
     const fix = 'Resume its run. If that was abandoned, restore to the same time again.';

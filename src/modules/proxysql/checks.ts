@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, testEach, testPeers, type Check } from '../shared/checks.ts';
+import { eachNodeIn, listHosts, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { testMounted } from '../shared/disk.ts';
 import { cause, fail, SEVERITY, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -175,7 +175,7 @@ export const CHECKS: Check<Cluster>[] = [
       const different = rows.filter((row) =>
         rows.some(({ name, checksum }) => name === row.name && checksum !== row.checksum),
       );
-      const proxies = admins.map(({ host }) => host.name).join(' and ');
+      const proxies = listHosts(admins).join(' and ');
       return {
         findings: [findings, different.map(({ name }) => fail(`${name} differ between ${proxies}`))],
         value: different.length > 0 ? 'no' : findings.length === 0 ? 'yes' : 'unknown',

@@ -1,5 +1,5 @@
 import { count, listNames } from '../../core/text.ts';
-import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
+import { eachNodeIn, listHosts, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { compareVersions, attempt, cause, fail, warn, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -16,7 +16,7 @@ const SPREAD_SHARE_MAX = 0.2;
 function testRoutes({ label, facts: { up = '' } }: Haproxy, servers: readonly Server[]): Findings {
   if (up === '') return [];
   const routes = up.split(',');
-  const down = servers.map(({ host }) => host.name).filter((name) => !routes.includes(name));
+  const down = listHosts(servers).filter((name) => !routes.includes(name));
   if (down.length < SERVER_COUNT) return down.length > 0 && fail(`${label} does not route to ${down.join(', ')}`);
   return routes.length < SERVER_COUNT && fail(`${label} only routes to ${routes.join(', ')}`);
 }
@@ -279,7 +279,7 @@ export const CHECKS: Check<Cluster>[] = [
       ]);
       // A HAProxy that lacks a node still serves applications.
       const { value, faulty } = testPeers(proxies, testCluster);
-      const hosts = proxies.map(({ host }) => host.name).join(' and ');
+      const hosts = listHosts(proxies).join(' and ');
       const hasStatistics = proxies.every(({ facts: { up = '' } }) => up !== '');
       return {
         findings: [servers.map(({ hostProblem }) => hostProblem), findings],

@@ -1,4 +1,4 @@
-import { testEach, testPeers, type Check } from '../shared/checks.ts';
+import { listHosts, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import type { Cluster, Proxy, Updater } from './cluster.ts';
@@ -87,7 +87,7 @@ export const PROXY_CHECKS: Check<Cluster>[] = [
         ],
         value: primaries.length === 0 ? { ...value, ok: 0 } : value,
         faulty,
-        passText: `${proxies.map(({ host }) => host.name).join(' and ')} route to ${primaryName}`,
+        passText: `${listHosts(proxies).join(' and ')} route to ${primaryName}`,
       };
     },
   },

@@ -1,4 +1,4 @@
-import { testEach, type Check } from '../shared/checks.ts';
+import { listHosts, testEach, type Check } from '../shared/checks.ts';
 import { attempt, fail, unknown, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -70,7 +70,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       return {
         findings: [testWrites(cluster, 'replica-links'), findings, missingPrimary],
         value: { ok: primary === undefined ? 0 : value.ok, of: REPLICA_COUNT },
-        passText: `${replicas.map(({ host }) => host.name).join(' and ')} follow ${primaryName}`,
+        passText: `${listHosts(replicas).join(' and ')} follow ${primaryName}`,
       };
     },
   },

@@ -1,5 +1,6 @@
 import { listNames } from '../../core/text.ts';
 import type { Refusal } from '../contract/module.ts';
+import { listHosts } from '../shared/checks.ts';
 import { findUnwritable } from '../shared/disk.ts';
 import { cause, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
@@ -63,7 +64,7 @@ function askOperator(cluster: Cluster, newest: Server | undefined): Refusal {
 /** Finds a cluster whose nodes must not start by themselves: it has no confirmed primary, or a restore has stopped halfway. */
 export function testStopped(cluster: Cluster): Findings {
   const { servers } = cluster;
-  const restoring = servers.filter(({ known }) => known.restoring).map(({ host }) => host.name);
+  const restoring = listHosts(servers.filter(({ known }) => known.restoring));
   if (restoring.length > 0) {
     const fix = 'Resume its run. If that was abandoned, restore to the same time again.';
     return cause(`A restore is unfinished on ${listNames(restoring)}`, { fix });
@@ -101,13 +102,12 @@ export const START_ALL: Repair<'servers', Cluster> = {
   },
   choose(cluster, target) {
     const first = findFirst(cluster, target);
-    const names = (servers: readonly Server[]) => servers.map(({ host }) => host.name);
     return {
-      hosts: names(cluster.servers.filter(({ hostProblem }) => hostProblem === undefined)),
+      hosts: listHosts(cluster.servers.filter(({ hostProblem }) => hostProblem === undefined)),
       inputs: {
         PRIMARY: first?.host.privateIp ?? '',
         PRIMARY_HOST: first?.host.name ?? '',
-        REPLICAS: names(cluster.servers.filter((server) => server !== first && canStart(server))),
+        REPLICAS: listHosts(cluster.servers.filter((server) => server !== first && canStart(server))),
         EPOCH: String(findLatestEpoch(cluster) + 1),
       },
     };

@@ -7,13 +7,17 @@ export interface Check<State> extends CheckSpec {
   assess: (state: State) => Assessment;
 }
 
+/** Returns the host name of each report. */
+export const listHosts = (reports: readonly Pick<Report<unknown>, 'host'>[]): string[] =>
+  reports.map(({ host }) => host.name);
+
 /** Tests each report, or else notes why there is none. The value counts those without findings. */
 export function testEach<One extends Report<unknown>>(
   reports: readonly One[],
   test: (report: One) => Findings,
 ): { findings: Finding[]; value: Count } {
-  const found = reports.map((report) => attempt(() => report.problem ?? test(report)));
-  return { findings: found.flat(), value: { ok: found.filter(({ length }) => length === 0).length, of: found.length } };
+  const { findings, value } = testPeers(reports, test);
+  return { findings, value };
 }
 
 /**
@@ -31,10 +35,10 @@ export function testPeers<One extends Report<unknown>>(
   reports: readonly One[],
   test: (report: One) => Findings,
 ): { findings: Finding[]; value: Count; faulty: string[] } {
-  const tested = reports.map((report) => ({ host: report.host.name, findings: testEach([report], test).findings }));
-  const faulty = tested.filter(({ findings }) => findings.length > 0).map(({ host }) => host);
+  const found = reports.map((report) => attempt(() => report.problem ?? test(report)));
+  const faulty = listHosts(reports.filter((_, at) => found[at]?.length));
   return {
-    findings: tested.flatMap(({ findings }) => findings),
+    findings: found.flat(),
     value: { ok: reports.length - faulty.length, of: reports.length },
     faulty,
   };
@@ -82,6 +86,6 @@ export function matchNodes<Node extends Pick<Report<unknown>, 'host'>, Entry>(
   return {
     ours,
     outsiders: listed.filter((entry) => !ours.includes(entry)),
-    missing: nodes.filter((node) => !ours.some((entry) => isSame(node, entry))).map(({ host }) => host.name),
+    missing: listHosts(nodes.filter((node) => !ours.some((entry) => isSame(node, entry)))),
   };
 }

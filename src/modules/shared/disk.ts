@@ -1,6 +1,6 @@
 import { count } from '../../core/text.ts';
 import type { Refusal } from '../contract/module.ts';
-import { testEach, type Check } from './checks.ts';
+import { listHosts, testEach, type Check } from './checks.ts';
 import { flag, text, wholeNumber, type ReportOn } from './facts.ts';
 import { cause, fail, warn, type Finding, type Findings } from './findings.ts';
 
@@ -105,7 +105,7 @@ export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Ch
       const fewest = Math.min(...disks.flatMap(({ known }) => known.forecast?.days ?? []));
       return {
         findings: [testEach(disks, testSpace).findings, disks.map(testMounted)],
-        faulty: disks.filter(findUnwritable).map(({ host }) => host.name),
+        faulty: listHosts(disks.filter(findUnwritable)),
         value: `${highest}%`,
         passText: `At most ${highest}% full on ${disks.length} hosts${describeDaysLeft(fewest)}`,
       };

@@ -1,5 +1,5 @@
 import { ONE_PRIMARY } from '../contract/checks.ts';
-import type { Check } from './checks.ts';
+import { listHosts, type Check } from './checks.ts';
 import type { Report } from './facts.ts';
 import { fail, unknown, type Finding } from './findings.ts';
 
@@ -23,8 +23,6 @@ interface Rules<Server> {
   /** Whether a server of unknown role may be a working primary, so that finding none is no fault. Default: it may. */
   mayHidePrimary?: (server: Server) => boolean;
 }
-
-const listHosts = (servers: readonly Report<unknown>[]): string[] => servers.map(({ host }) => host.name);
 
 const explainUnknownRole = ({ label, problem }: Report<unknown>): Finding =>
   unknown(problem?.text ?? `${label} did not report its role`);
