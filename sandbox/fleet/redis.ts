@@ -1,15 +1,13 @@
 import { createHash } from 'node:crypto';
 import { newFile } from './scripts.ts';
 import { rebuildServer, TORN_FILE_ERROR } from './redis-damage.ts';
+import { listProxyFacts, listRedisFacts, listSentinelFacts, type RedisNode } from './redis-facts.ts';
 import { masterSinceMs, listSentinels, listServers, MOVE_SCRIPTS } from './redis-failover.ts';
 import { contentHash, deployment, facts, failDiskFull } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
 const SERVER = 'redis/deploy-server.sh';
 const PROXY = 'redis/deploy-proxy.sh';
-
-/** Every simulated Redis reports the same replication offset, because nobody writes. */
-const OFFSET = 1024;
 
 function deployServer(call: Call): ScriptResult {
   if (call.host.isDiskFull) return failDiskFull(call.host, '/opt/keybuzz/redis/data');
@@ -66,38 +64,17 @@ function repairProxy({ host, mode }: Call): ScriptResult {
   return mode === 'check' ? { lines, exitCode: 0 } : { lines: [...lines, 1000], exitCode: 0, onEnd };
 }
 
-/** Where the running fleet differs. Of a repeated fact, the last one counts. */
-const INHERITED_SETTINGS = Object.entries({
+/** The facts in which the running fleet differs from a deployed cluster. */
+const INHERITED_SETTINGS = {
   'redis.maxmemory_policy': 'allkeys-lru',
   'redis.min-replicas-to-write': 0,
   'redis.has-file': 'no',
   'sentinel.password': 'no',
   'sentinel.saved': 'no',
-});
+};
 
-function deriveRunId(host: SimulatedHost): string {
-  return createHash('sha1').update(host.name).digest('hex');
-}
-
-function replicationFacts(host: SimulatedHost, members: readonly SimulatedHost[]): [string, string | number][] {
-  const [master, ...replicas] = members;
-  if (host !== master) {
-    return [
-      ['redis.role', 'slave'],
-      ['redis.master_host', master?.address ?? ''],
-      ['redis.saved-primary', master?.address ?? ''],
-      ['redis.master_link_status', 'up'],
-      ['redis.master_last_io_seconds_ago', 0],
-      ['redis.min_slaves_good_slaves', 0],
-    ];
-  }
-  const line = ({ address }: SimulatedHost) => `ip=${address},port=6379,state=online,offset=${OFFSET},lag=0`;
-  return [
-    ['redis.role', 'master'],
-    ['redis.saved-primary', 'none'],
-    ['redis.min_slaves_good_slaves', replicas.length],
-    ...(replicas.length === 0 ? [] : [['redis.replicas', replicas.map(line).join(' ')] as [string, string]]),
-  ];
+function toNode({ name, address }: SimulatedHost): RedisNode {
+  return { address, runId: createHash('sha1').update(name).digest('hex') };
 }
 
 function statusServer(call: Call): ScriptResult {
@@ -112,44 +89,19 @@ function statusServer(call: Call): ScriptResult {
       ...(host.deployed.has(SERVER) ? [] : [['redis.written', 0] as [string, number]]),
     ]);
   }
-  const peers = [
-    ...sentinels.filter((one) => one !== host).map(({ address }) => `ip=${address},port=26379,role=sentinel,state=up`),
-    ...sentinels
-      .filter((one) => one !== members[0])
-      .map(({ address }) => `ip=${address},port=6379,role=replica,state=candidate`),
-  ];
-  const hasQuorum = sentinels.length >= 2;
-  const all: [string, string | number][] = [
-    ['redis', 'answers'],
-    ['redis.run_id', deriveRunId(host)],
-    ...replicationFacts(host, members),
-    ['redis.master_repl_offset', OFFSET],
-    ['redis.loading', 0],
-    ['redis.aof_enabled', 1],
-    ['redis.aof_last_write_status', 'ok'],
-    ['redis.rdb_last_bgsave_status', 'ok'],
-    ['redis.used_memory', 2_000_000],
-    ['redis.maxmemory', 0],
-    ['redis.total_system_memory', 4_000_000_000],
-    ['redis.maxmemory_policy', 'noeviction'],
-    ['redis.evicted_keys', 0],
-    ['redis.min-replicas-to-write', 1],
-    ['redis.min-replicas-max-lag', 5],
-    ['redis.password', 'yes'],
-    ['redis.has-file', 'yes'],
-    ['sentinel', 'answers'],
-    ['sentinel.password', 'yes'],
-    ['sentinel.saved', 'yes'],
-    ['sentinel.saved-primary', members[0]?.address ?? ''],
-    ['sentinel.saved-epoch', 0],
-    ['sentinel.ip', members[0]?.address ?? ''],
-    ['sentinel.flags', 'master'],
-    ['sentinel.peers', peers.join(' ')],
-    ['sentinel.ckquorum', hasQuorum ? 'ok' : '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels'],
-    ['sentinel.tilt', 0],
-    ['sentinel.role-reported-time', masterSinceMs(call)],
-    ...(host.inherited === undefined ? [] : INHERITED_SETTINGS),
-  ];
+  const topology = {
+    servers: members.map(({ address }) => address),
+    sentinels: sentinels.map(({ address }) => address),
+  };
+  const all = Object.entries({
+    ...listRedisFacts(toNode(host), topology),
+    ...listSentinelFacts(toNode(host), topology),
+    'sentinel.role-reported-time': masterSinceMs(call),
+    ...(sentinels.length < 2 && {
+      'sentinel.ckquorum': '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels',
+    }),
+    ...(host.inherited !== undefined && INHERITED_SETTINGS),
+  });
   if (members.includes(host)) return facts(all);
   return facts([
     ['redis', 'stopped'],
@@ -175,17 +127,7 @@ function statusProxy(call: Call): ScriptResult {
       ['proxy.entry', entry],
     ]);
   }
-  return facts([
-    ['proxy', 'answers'],
-    ['proxy.run_id', deriveRunId(master)],
-    ['proxy.ours', 'yes'],
-    ['proxy.entry', entry],
-    ['updater.timer', 'active'],
-    ['updater.state', 'ok'],
-    ['updater.master', master.address],
-    ['updater.since', 60],
-    ['updater.age', 1],
-  ]);
+  return facts(Object.entries({ ...listProxyFacts(toNode(master)), 'proxy.entry': entry }));
 }
 
 function testProxy(call: Call): ScriptResult {

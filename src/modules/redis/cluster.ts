@@ -1,7 +1,16 @@
 import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
 import { matchNodes, skipStopped } from '../shared/checks.ts';
-import { flag, readReport, readReports, text, wholeNumber, type Report, type ReportOn } from '../shared/facts.ts';
+import {
+  example,
+  flag,
+  readReport,
+  readReports,
+  text,
+  wholeNumber,
+  type Report,
+  type ReportOn,
+} from '../shared/facts.ts';
 import type { Findings } from '../shared/findings.ts';
 import { NETWORK, type NetworkReport } from '../shared/network.ts';
 import { findPrimary, type Replicated } from '../shared/primary.ts';
@@ -21,7 +30,8 @@ interface Peer {
   port: string;
 }
 
-const PROXY = {
+/** Describes the facts about a HAProxy. */
+export const PROXY = {
   program: 'HAProxy',
   key: 'proxy',
   facts: {
@@ -29,16 +39,23 @@ const PROXY = {
     /** The nodes that pass HAProxy's health check. This fact is there whenever HAProxy itself responds. */
     up: text,
     /** True if KeyBuzz has deployed this HAProxy. */
-    ours: flag(),
+    ours: example('yes', flag()),
     /** `follows`, or the reason why HAProxy would not follow a failover. */
-    entry: text,
+    entry: example('follows', text),
   },
 };
 
 /** The timer redis-update-master, and its last result if it has one. */
-const UPDATER = {
+export const UPDATER = {
   key: 'updater',
-  facts: { timer: text, state: text, master: text, reason: text, age: wholeNumber, since: wholeNumber },
+  facts: {
+    timer: example('active', text),
+    state: example('ok', text),
+    master: text,
+    reason: text,
+    age: example('1', wholeNumber),
+    since: example('3600', wholeNumber),
+  },
 };
 
 export type Proxy = ReportOn<typeof PROXY>;

@@ -2,21 +2,24 @@ import * as z from 'zod';
 import { matchesHost, type Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
-import { flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { example, flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { explainError } from './errors.ts';
 
-// These are the facts that scripts/lib/node/status.py reports about the Redis and the Sentinel of each node.
+// These are the facts that scripts/lib/node/status.py reports about the Redis and the Sentinel of each node. A fact that every
+// healthy node reports has an example, which was recorded from Redis 8.0.2. sandbox/fleet/redis-facts.ts adds the facts that
+// depend on a node's role.
 
 /** Returns the schema of a node's address. Redis may know a node by its host name, so a name becomes the node's private IP. */
 const addressOf = (nodes: readonly Host[]) =>
   text.transform((reported) => nodes.find((host) => matchesHost(host, reported))?.privateIp ?? reported);
 
-type Address = ReturnType<typeof addressOf>;
+type Address = z.ZodType<string>;
 
 /** A number in a list of replicas. If it is malformed, it is left out, and the rest of the list still counts. */
 const measure = wholeNumber.optional().catch(undefined);
 
-const describeRedis = (address: Address) => ({
+/** Describes the facts about a node's Redis. */
+export const describeRedis = (address: Address) => ({
   program: 'Redis',
   key: 'redis',
   explain: explainError,
@@ -28,20 +31,23 @@ const describeRedis = (address: Address) => ({
     master_link_status: text,
     /** Redis reports -1 while the link is down. */
     master_last_io_seconds_ago: wholeNumber,
-    master_repl_offset: wholeNumber,
+    master_repl_offset: example('54455', wholeNumber),
     replicas: groups(z.object({ ip: address, port: text, state: text, offset: measure, lag: measure })).default([]),
     min_slaves_good_slaves: wholeNumber,
-    'min-replicas-to-write': wholeNumber,
-    'min-replicas-max-lag': wholeNumber,
-    loading: flag('1', '0'),
-    aof_enabled: flag('1', '0'),
-    aof_last_write_status: text,
-    rdb_last_bgsave_status: text,
-    used_memory: wholeNumber,
+    'min-replicas-to-write': example('1', wholeNumber),
+    'min-replicas-max-lag': example('5', wholeNumber),
+    loading: example('0', flag('1', '0')),
+    aof_enabled: example('1', flag('1', '0')),
+    aof_last_write_status: example('ok', text),
+    rdb_last_bgsave_status: example('ok', text),
+    used_memory: example('1067336', wholeNumber),
     /** 0 means that there is no limit. */
-    maxmemory: wholeNumber,
-    total_system_memory: wholeNumber.refine((bytes) => bytes > 0),
-    maxmemory_policy: text,
+    maxmemory: example('0', wholeNumber),
+    total_system_memory: example(
+      '25276063744',
+      wholeNumber.refine((bytes) => bytes > 0),
+    ),
+    maxmemory_policy: example('noeviction', text),
     connected_clients: wholeNumber,
     /** Redis reports this fact since version 6.2. */
     maxclients: wholeNumber.optional(),
@@ -49,8 +55,8 @@ const describeRedis = (address: Address) => ({
     slave_priority: wholeNumber.optional(),
     /** A primary's reply to a write that it rejects. */
     'write.error': text.optional(),
-    password: flag(),
-    'has-file': flag(),
+    password: example('yes', flag()),
+    'has-file': example('yes', flag()),
     /** The primary that the node would follow after a restart, or `none`. */
     'saved-primary': address,
     /** The path of the data directory, if a deployed node has lost its data. */
@@ -64,25 +70,26 @@ const describeRedis = (address: Address) => ({
   },
 });
 
-const describeSentinel = (address: Address) => ({
+/** Describes the facts about a node's Sentinel. */
+export const describeSentinel = (address: Address) => ({
   program: 'Sentinel',
   key: 'sentinel',
   facts: {
     /** The facts `ip`, `flags` and `role-reported-time` describe the primary. */
     ip: address,
-    flags: text,
-    'role-reported-time': wholeNumber,
+    flags: example('master', text),
+    'role-reported-time': example('61234', wholeNumber),
     /** `ok`, or Sentinel's reply. */
-    ckquorum: text,
+    ckquorum: example('ok', text),
     peers: groups(z.object({ ip: address, port: text, state: text, role: text })),
-    tilt: flag('1', '0'),
-    password: z.enum(['yes', 'no', 'protected']),
+    tilt: example('0', flag('1', '0')),
+    password: example('yes', z.enum(['yes', 'no', 'protected'])),
     /** True if the file of a running Sentinel has the primary that the Sentinel currently names. */
-    saved: flag(),
+    saved: example('yes', flag()),
     /** The primary in the Sentinel's file. A stopped Sentinel has this fact, too. */
     'saved-primary': address.optional(),
     /** The `config-epoch` in the Sentinel's file. It is missing if the Sentinel has never been able to write the file. */
-    'saved-epoch': wholeNumber.optional(),
+    'saved-epoch': example('0', wholeNumber.optional()),
   },
 });
 

@@ -11,6 +11,12 @@ export const wholeNumber = text.regex(/^\d{1,15}$/).transform(Number);
 /** A fact that is one of two words: `flag('1', '0')`. */
 export const flag = (yes = 'yes', no = 'no') => z.enum([yes, no]).transform((word) => word === yes);
 
+/**
+ * Adds the value that a healthy host reports to the schema of a fact: `example('ok', text)`. Parsing ignores the example. The demo
+ * and the tests build their healthy hosts from these examples.
+ */
+export const example = <Fact extends z.ZodType>(value: string, fact: Fact) => fact.meta({ example: value });
+
 /** A fact that is JSON of this shape. */
 export function json<Shape>(shape: z.ZodType<Shape>) {
   return text

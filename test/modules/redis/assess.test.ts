@@ -131,13 +131,14 @@ describe('the checks of redis', () => {
       [
         'redis-01',
         {
-          ...SILENT_REDIS,
           'redis.role': 'slave',
           'redis.master_host': '10.0.0.124',
           'redis.saved-primary': '10.0.0.124',
           'redis.master_link_status': 'up',
           'redis.master_last_io_seconds_ago': '0',
-          ...commonFacts(),
+          'redis.run_id': '',
+          'redis.master_repl_offset': '',
+          'redis.min_slaves_good_slaves': '',
         },
       ],
       [
@@ -213,22 +214,3 @@ describe('the checks of redis', () => {
     expect(others.map(({ check }) => check)).toEqual(['entry-follows']);
   });
 });
-
-/** The facts that every Redis reports, whatever its role. */
-function commonFacts(): Record<string, string> {
-  const keys = [
-    'password',
-    'has-file',
-    'loading',
-    'aof_enabled',
-    'aof_last_write_status',
-    'rdb_last_bgsave_status',
-    'used_memory',
-    'maxmemory',
-    'total_system_memory',
-    'maxmemory_policy',
-    'min-replicas-to-write',
-    'min-replicas-max-lag',
-  ];
-  return Object.fromEntries(keys.map((key) => [`redis.${key}`, healthy()[0]?.facts[`redis.${key}`] ?? '']));
-}

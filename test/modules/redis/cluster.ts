@@ -1,3 +1,10 @@
+import {
+  listPeers,
+  listProxyFacts,
+  listRedisFacts,
+  listSentinelFacts,
+  type RedisNode,
+} from '../../../sandbox/fleet/redis-facts.ts';
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostReport } from '../../../src/modules/contract/checks.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
@@ -34,88 +41,31 @@ export function buildInventory(change: (host: Host) => Host | undefined = (host)
   return { file: 'servers.tsv', hosts, platform: DEFAULT_PLATFORM };
 }
 
+const ADDRESSES: Readonly<Record<string, string>> = SERVERS;
+const ALL_RUNNING = { servers: Object.values(SERVERS), sentinels: Object.values(SERVERS) };
+
+/** The node redis-01 has the `run_id` id-of-01. */
+const toNode = (host: string): RedisNode => ({ address: ADDRESSES[host] ?? '', runId: host.replace('redis', 'id-of') });
+
 /** The other Sentinels and the replicas, as the Sentinel of a healthy cluster lists them. */
 export function peersSeenBy(host: string, primary = 'redis-01'): string {
-  const without = (name: string) => Object.entries(SERVERS).filter(([server]) => server !== name);
-  return [
-    ...without(host).map(([, address]) => `ip=${address},port=26379,role=sentinel,state=up`),
-    ...without(primary).map(([, address]) => `ip=${address},port=6379,role=replica,state=candidate`),
-  ].join(' ');
+  return listPeers(toNode(host).address, { ...ALL_RUNNING, servers: [toNode(primary).address] });
 }
 
-/** The answers of a healthy cluster whose primary is redis-01, recorded from three hosts with Redis 8.0.2. */
+/** The answers of a healthy cluster whose primary is redis-01. The demo's hosts report the same facts. */
 export function healthy(): HostReport[] {
-  const server = (host: string, redis: Record<string, string>): HostReport => ({
+  const report = (host: string, facts: HostReport['facts']): HostReport => ({
     host,
     outcome: 'ok',
     checks: [],
     reason: '',
-    facts: {
-      redis: 'answers',
-      'redis.master_repl_offset': '54455',
-      'redis.loading': '0',
-      'redis.aof_enabled': '1',
-      'redis.aof_last_write_status': 'ok',
-      'redis.rdb_last_bgsave_status': 'ok',
-      'redis.used_memory': '1067336',
-      'redis.maxmemory': '0',
-      'redis.total_system_memory': '25276063744',
-      'redis.maxmemory_policy': 'noeviction',
-      'redis.min-replicas-to-write': '1',
-      'redis.min-replicas-max-lag': '5',
-      'redis.password': 'yes',
-      'redis.has-file': 'yes',
-      'redis.saved-primary': redis['redis.master_host'] ?? 'none',
-      sentinel: 'answers',
-      'sentinel.password': 'yes',
-      'sentinel.saved': 'yes',
-      'sentinel.saved-primary': SERVERS['redis-01'],
-      'sentinel.saved-epoch': '0',
-      'sentinel.ip': SERVERS['redis-01'],
-      'sentinel.flags': 'master',
-      'sentinel.peers': peersSeenBy(host),
-      'sentinel.ckquorum': 'ok',
-      'sentinel.tilt': '0',
-      'sentinel.role-reported-time': '61234',
-      ...redis,
-    },
-  });
-  const replica = {
-    'redis.role': 'slave',
-    'redis.master_host': SERVERS['redis-01'],
-    'redis.master_link_status': 'up',
-    'redis.master_last_io_seconds_ago': '1',
-    'redis.min_slaves_good_slaves': '0',
-  };
-  const listed = (address: string): string => `ip=${address},port=6379,state=online,offset=54313,lag=0`;
-  const proxy = (host: string): HostReport => ({
-    host,
-    outcome: 'ok',
-    checks: [],
-    reason: '',
-    facts: {
-      proxy: 'answers',
-      'proxy.run_id': 'id-of-01',
-      'proxy.ours': 'yes',
-      'proxy.entry': 'follows',
-      'updater.timer': 'active',
-      'updater.state': 'ok',
-      'updater.master': SERVERS['redis-01'],
-      'updater.since': '3600',
-      'updater.age': '1',
-    },
+    facts,
   });
   return [
-    server('redis-01', {
-      'redis.run_id': 'id-of-01',
-      'redis.role': 'master',
-      'redis.min_slaves_good_slaves': '2',
-      'redis.replicas': `${listed(SERVERS['redis-02'])} ${listed(SERVERS['redis-03'])} `,
-    }),
-    server('redis-02', { ...replica, 'redis.run_id': 'id-of-02' }),
-    server('redis-03', { ...replica, 'redis.run_id': 'id-of-03' }),
-    proxy('haproxy-01'),
-    proxy('haproxy-02'),
+    ...Object.keys(SERVERS).map((host) =>
+      report(host, { ...listRedisFacts(toNode(host), ALL_RUNNING), ...listSentinelFacts(toNode(host), ALL_RUNNING) }),
+    ),
+    ...Object.keys(PROXIES).map((host) => report(host, listProxyFacts(toNode('redis-01')))),
   ];
 }
 
