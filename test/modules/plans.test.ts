@@ -7,11 +7,20 @@ import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 import { ALL_PLANS } from './all-plans.ts';
+import { listOwnChecks } from './answers.ts';
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 
+/** The lists of all checks of a module get a name, so that a new check only changes the snapshot if it gates an operation. */
+const CHECK_LISTS = MODULES.flatMap((module) => [
+  { name: `<all checks of ${module.name}>`, ids: module.checks.map(({ id }) => id) },
+  { name: `<all checks of ${module.name} but cluster-ports>`, ids: listOwnChecks(module) },
+]);
+
 /** A long value, such as a manifest, ends in its hash, so that a change still shows. */
 function format(value: unknown): string {
+  const checks = CHECK_LISTS.find(({ ids }) => isDeepStrictEqual(ids, value));
+  if (checks !== undefined) return checks.name;
   const text = Array.isArray(value)
     ? value.map(format).join(' ')
     : typeof value === 'string'

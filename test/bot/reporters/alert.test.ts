@@ -4,9 +4,12 @@ import { SILENCE_MODAL } from '../../../src/bot/views/modals.ts';
 import { policySource } from '../../../src/monitoring/sources/conditions.ts';
 import { REPORTED_RULE } from '../../../src/monitoring/alerts/alarm-rules.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
+import { redis as redisModule } from '../../../src/modules/redis/index.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { openAlertBench, until } from '../alert-bench.ts';
+
+const TWO_FAILED = `2 of ${redisModule.checks.length} checks failed`;
 
 let redis: PrivateRedis;
 let bench: Awaited<ReturnType<typeof openAlertBench>>;
@@ -74,7 +77,7 @@ describe('An alert in the ops channel', () => {
     expect(readable(await replyWith(opened, 'one-primary says fail'))).not.toContain('ckquorum');
 
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail', ckquorum: 'fail' });
-    await replyWith(opened, '2 of 18 checks failed');
+    await replyWith(opened, TWO_FAILED);
     expect(bench.thread(opened)).toHaveLength(1);
 
     await bench.repeatedly(3, 'redis', { 'one-primary': 'pass', ckquorum: 'pass' });
@@ -164,7 +167,7 @@ describe('An alert in the ops channel', () => {
     await bench.logs.redis.multi().del(key).hset(key, stored).exec();
     await bench.startOne();
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail', ckquorum: 'fail' });
-    expect((await replyWith(opened, '2 of 18 checks failed')).ts).toBe(checks.ts);
+    expect((await replyWith(opened, TWO_FAILED)).ts).toBe(checks.ts);
     expect(bench.alertMessages()).toHaveLength(1);
   });
 

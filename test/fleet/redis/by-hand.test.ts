@@ -9,6 +9,8 @@ import { runStatus, command, restartService } from '../operator.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
 import { facts, findRedisPrimary, move, PROXIES, SERVERS, CANARIES } from './moves.ts';
 
+const CHECK_COUNT = redis.checks.length;
+
 const servers = Object.entries(SERVERS);
 const [, seed] = servers[0] ?? ['', ''];
 
@@ -66,7 +68,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     // Its Sentinels have found each other, and have known the primary for long enough.
     await until('a settled cluster', 600_000, async () => {
       const status = await real.when(await real.run('viewer', 'status redis'), isOver);
-      return describeOutcome(status).includes('13 pass') || undefined;
+      return describeOutcome(status).includes(`${CHECK_COUNT - 5} pass`) || undefined;
     });
   });
 
@@ -88,7 +90,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
 
   it('has its native HAProxy repaired by a reload', async () => {
     const before = await real.starts(Object.keys(PROXIES));
-    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok: 15 pass/);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(new RegExp(`^ok: ${CHECK_COUNT - 3} pass`));
     expect(await real.starts(Object.keys(PROXIES))).toEqual(before);
     expect((await command(real, 'plan redis')).preview).toMatchObject({ changes: [], problems: [] });
   });
@@ -120,7 +122,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     const moved = await move(real, verb, { afterwards }).finally(() => direct.destroy());
     const shown = () => findMessages(real.slack, moved.run.runId).map(readable).join('\n');
     await until('the result', 60_000, () => shown().includes('Health now') || undefined);
-    expect(shown()).toMatch(/Health now\S+16 of 18 checks passed/);
+    expect(shown()).toMatch(new RegExp(`Health now\\S+${CHECK_COUNT - 2} of ${CHECK_COUNT} checks passed`));
     // The two findings stay, and a failover needs neither check.
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks.outage).toMatch(/^(?:pass|warn)$/);

@@ -1,9 +1,13 @@
+import { redis } from '../../../src/modules/redis/index.ts';
 import type { LiveDeployment } from '../deployment.ts';
 import { runFailover, type FailoverResult, type FailoverOptions } from '../operator.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 export const PROBE_HOST = 'install-01';
+
+/** The outcome of a run on a healthy cluster. The check `cluster-ports` warns, because these hosts have no firewall. */
+export const HEALTHY = `ok: ${redis.checks.length - 1} pass, 1 warn`;
 
 /** Canaries: values that may only be in the service files that the module lists. */
 export const CANARIES = {

@@ -12,12 +12,12 @@ import { itLong } from '../../long/options.ts';
 import { command, interrupt, restartService, type FailoverResult } from '../operator.ts';
 import { expectRebuilt, tearFile } from './damage.ts';
 import { REDIS_TABLE } from './faults.ts';
-import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST, CANARIES } from './moves.ts';
+import { facts, HEALTHY, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST, CANARIES } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
-const HEALTHY = 'ok: 17 pass, 1 warn';
+const ALL_BUT_ONE_PASS = new RegExp(`^ok: ${redis.checks.length - 1} pass`);
 
 describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
   let real: LiveDeployment;
@@ -166,7 +166,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     const moving = move(real, 'failover');
     expect(await watchedWhile(real.fleet, HOSTS, () => moving)).toEqual([]);
     const moved = await moving;
-    expect(moved.outcome).toMatch(/^ok: 17 pass/);
+    expect(moved.outcome).toMatch(ALL_BUT_ONE_PASS);
     expect(moved.checks).toMatchObject({ switch: 'pass', outage: 'pass' });
     expectNoLoss(moved);
     await expectWhole(before);
@@ -225,7 +225,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
       (await real.fleet.exec(before, 'systemctl show -p NRestarts --value redis-server')).stdout;
     const started = await restarts();
     const moved = await move(real, 'drill');
-    expect(moved.outcome).toMatch(/^ok: 17 pass/);
+    expect(moved.outcome).toMatch(ALL_BUT_ONE_PASS);
     expect(moved.checks).toMatchObject({ takeover: 'pass', outage: 'pass' });
     expectNoLoss(moved);
     expect(await restarts()).toBe(started);

@@ -8,7 +8,7 @@ import { approved, command } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { objectionsTo } from '../witness/record.ts';
 import { startWitness, witnessed } from '../witness/witness.ts';
-import { findRedisPrimary, SERVERS } from './moves.ts';
+import { findRedisPrimary, HEALTHY, SERVERS } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
 
@@ -163,7 +163,7 @@ describe('a failover is refused with the reason, and changes nothing', () => {
   async function whole(): Promise<void> {
     await until('a whole cluster', 600_000, async () => {
       const status = await command(real, 'status redis');
-      return describeOutcome(status) === 'ok: 17 pass, 1 warn' || undefined;
+      return describeOutcome(status) === HEALTHY || undefined;
     });
   }
 

@@ -6,7 +6,7 @@ import type { Started } from '../../helpers/deployment.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { openLiveDeployment, type LiveDeployment } from '../deployment.ts';
 import { command, resume } from '../operator.ts';
-import { CREDENTIALS } from './moves.ts';
+import { CREDENTIALS, HEALTHY } from './moves.ts';
 
 const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
 
@@ -96,7 +96,7 @@ describe('a deploy that hits faults on real hosts', () => {
     expect(await worker.end('SIGTERM')).toBe(0);
     await real.start('worker');
     run = await real.when(run, hasStopped);
-    expect(describeOutcome(run)).toBe('ok: 17 pass, 1 warn');
+    expect(describeOutcome(run)).toBe(HEALTHY);
     expect(await real.starts(['redis-01'])).toEqual(before);
     const starts = (await real.events(run)).flatMap((event) => (event.type === 'host.started' ? [event] : []));
     expect(starts.map(({ host }) => host).sort()).toEqual([...HOSTS, 'redis-02'].sort());
