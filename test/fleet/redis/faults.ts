@@ -1,4 +1,6 @@
-import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
+import type { Fault } from '../../modules/answers.ts';
+import { FIXTURES, SILENT_REDIS } from '../../modules/redis/faults.ts';
+import type { InjectedFault, FaultTable } from '../injected.ts';
 import { CANARIES } from './moves.ts';
 
 const redis = (command: string): string =>
@@ -15,13 +17,28 @@ const signal = (unit: string, name: string): string => `systemctl kill --signal=
 /** The checks that fail without one of the replicas. */
 const REPLICATION_FAILS = { 'replica-links': 'fail', 'replication-lag': 'fail' } as const;
 
+interface RedisFault extends InjectedFault {
+  /** The facts that change with the fault. test/modules/redis/assess.test.ts uses them to test `turns` without any hosts. */
+  facts?: Fault[];
+}
+
 /** Faults of Redis, each injected as root on a host; `replica` is never the primary. */
-export const FAULTS: readonly InjectedFault[] = [
+export const FAULTS: readonly RedisFault[] = [
   {
     title: "a replica's Redis stopped",
     on: 'replica',
     make: 'systemctl stop redis-server',
     undo: 'systemctl start redis-server',
+    facts: [
+      ['redis-03', { ...SILENT_REDIS, redis: 'stopped' }],
+      [
+        'redis-01',
+        {
+          'redis.replicas': 'ip=10.0.0.124,port=6379,state=online,offset=54455,lag=0',
+          'redis.min_slaves_good_slaves': '1',
+        },
+      ],
+    ],
     turns: { ...REPLICATION_FAILS, persistence: 'fail' },
   },
   {
@@ -29,6 +46,7 @@ export const FAULTS: readonly InjectedFault[] = [
     on: 'replica',
     make: signal('redis-server', 'STOP'),
     undo: signal('redis-server', 'CONT'),
+    facts: [['redis-03', { ...SILENT_REDIS, redis: 'silent' }]],
     turns: {
       ...REPLICATION_FAILS,
       persistence: 'fail',
@@ -57,6 +75,7 @@ export const FAULTS: readonly InjectedFault[] = [
     on: 'replica',
     make: 'systemctl stop redis-sentinel',
     undo: 'systemctl start redis-sentinel',
+    facts: [['redis-03', { sentinel: 'stopped' }]],
     turns: {
       'sentinels-agree': 'fail',
       ckquorum: 'fail',
@@ -122,10 +141,6 @@ export const FAULTS: readonly InjectedFault[] = [
     undo: { cable: 'plugged' },
     turns: { 'haproxy-points-to-primary': 'unknown', 'entry-follows': 'unknown', 'update-primary': 'unknown' },
   },
-];
-
-const FIXTURES: readonly Fixture[] = [
-  { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
 ];
 
 export const REDIS_TABLE: FaultTable = {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { listGating } from '../../../src/modules/contract/checks.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
+import { FAULTS as INJECTED_FAULTS } from '../../fleet/redis/faults.ts';
 import type { Fault } from '../answers.ts';
 import { describeVerdict } from '../verdict.ts';
 import { healthy, notPassing, peersSeenBy, assessAnswers, withFaults, withSilence } from './cluster.ts';
@@ -17,6 +18,14 @@ describe('the checks of redis', () => {
   it.each(FAULTS)('detects %s and fails no other check', (_, faults, noticed) => {
     expect(notPassing(withFaults(...faults))).toEqual(noticed);
   });
+
+  it.each(INJECTED_FAULTS.filter(({ facts }) => facts !== undefined))(
+    'detects the facts of $title as the fleet test expects',
+    ({ facts = [], turns }) => {
+      const expected = Object.entries(turns).map(([check, answer]) => `${check}: ${answer}`);
+      expect(notPassing(withFaults(...facts)).sort()).toEqual(expected.sort());
+    },
+  );
 
   it.each<[check: string, fault: Fault, text: string]>([
     ['replica-links', ['redis-03', { 'redis.master_link_status': 'down' }], 'redis-03 is not connected to the primary'],

@@ -1,5 +1,6 @@
 import { CHECKS } from '../../../src/modules/redis/checks.ts';
 import { SENTINEL_CHECKS } from '../../../src/modules/redis/sentinel-checks.ts';
+import type { Fixture } from '../../fleet/injected.ts';
 import type { Fault } from '../answers.ts';
 import { healthy, peersSeenBy } from './cluster.ts';
 
@@ -15,7 +16,12 @@ const CHECKS_OF_SERVERS = CHECKS.filter(
   (check) => !SENTINEL_CHECKS.includes(check) && check.id !== 'entry-follows',
 ).map(({ id }) => id);
 
-/** Each fault, and exactly the checks that must detect it. */
+/** The checks that no fault in test/fleet/redis/faults.ts can make fail on a deployed cluster, and the test that shows each. */
+export const FIXTURES: readonly Fixture[] = [
+  { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
+];
+
+/** Each fault, and exactly the checks that must detect it. test/fleet/redis/faults.ts has more faults, such as a stopped node. */
 export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   [
     'two primaries',
@@ -184,31 +190,6 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ],
   ['a proxy that is down', [['haproxy-02', { proxy: 'stopped' }]], ['haproxy-points-to-primary: fail']],
   ['a proxy with nothing behind it', [['haproxy-02', { proxy: 'silent' }]], ['haproxy-points-to-primary: fail']],
-  [
-    'a stopped replica',
-    [
-      ['redis-03', { ...SILENT_REDIS, redis: 'stopped' }],
-      ['redis-01', { 'redis.replicas': 'ip=10.0.0.124,port=6379,state=online,offset=54455,lag=0' }],
-    ],
-    ['replica-links: fail', 'replication-lag: fail', 'persistence: fail'],
-  ],
-  [
-    'a replica that hangs, so that its role is unknown',
-    [['redis-03', { ...SILENT_REDIS, redis: 'silent' }]],
-    [
-      'one-primary: unknown',
-      'replica-links: fail',
-      'replication-lag: fail',
-      'persistence: fail',
-      'haproxy-points-to-primary: unknown',
-      'update-primary: unknown',
-    ],
-  ],
-  [
-    'a stopped Sentinel',
-    [['redis-03', { sentinel: 'stopped' }]],
-    ['sentinels-agree: fail', 'ckquorum: fail', 'sentinel-peers: fail', 'tilt: fail', 'settled: fail'],
-  ],
   [
     'an eviction policy while another node is stopped',
     [
