@@ -43,7 +43,7 @@ function notNeeded(): never {
   throw new Error('The page only describes faults, and injects none.');
 }
 
-/** The sections of docs/checks.md, in their order. */
+/** The faults that docs/checks.md lists. */
 export const FAULT_TABLES: readonly FaultTable[] = [
   INVENTORY_TABLE,
   BASE_TABLE,
@@ -77,20 +77,14 @@ function formatSection({ module, variant, note, unusual, faults, fixtures }: Fau
     ...shownElsewhere.map(({ check, test, because }) => `- \`${check}\`: shown by ${test} (${because})`),
   ];
   return [
-    variant === undefined ? `## ${module}` : `## ${module} with ${variant}`,
+    variant === undefined ? `### Faults of ${module}` : `### Faults of ${module} with ${variant}`,
     ...(note === undefined ? [] : [note]),
     ...(Object.keys(unusual).length === 0 ? [] : [`On healthy test hosts: ${formatAnswers(unusual)}.`]),
     lines.join('\n'),
   ];
 }
 
-/** The paragraphs of docs/checks.md. */
-export function faultsPage(): string[] {
-  return [
-    '# Which fault makes which checks fail',
-    "Do several checks fail at once? Find the line with the same checks: it names the fault that causes them. Checks that a line doesn't name are not affected.",
-    '`help <module>` shows when each check passes. Tests inject each of these faults, and compare the results with its line (`test/fleet/injected.ts`).',
-    'Most test hosts have no firewall, so the check `cluster-ports` warns on them. [Ports](ports.md) explains that check.',
-    ...FAULT_TABLES.flatMap(formatSection),
-  ];
+/** The paragraphs of docs/checks.md that say which fault makes which checks of this module fail. */
+export function describeFaultsOf(name: string): string[] {
+  return FAULT_TABLES.filter(({ module }) => module === name).flatMap(formatSection);
 }

@@ -9,7 +9,7 @@ import { DEFAULT_PLATFORM } from '../../src/inventory/platform.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { OPTIONS, OWN_COMMANDS } from '../../src/terminal/usage.ts';
 import { ROOT } from './markdown.ts';
-import { faultsPage } from './checks-page.ts';
+import { describeFaultsOf } from './checks-page.ts';
 
 const NOTICE = '<!-- Generated from the code by `npm run docs`. -->';
 
@@ -118,10 +118,13 @@ function settingsPage(): string[] {
 function checksPage(): string[] {
   return [
     '# Checks',
-    'If several fail at once, see [which fault makes which checks fail](../checks.md).',
+    'Each module has a table of its checks, and most have a list that says which fault makes which checks fail. `help <module>` also shows when each check passes.',
+    "Do several checks fail at once? Find the line with the same checks: it names the fault that causes them. Checks that a line doesn't name are not affected.",
+    'Tests inject each of these faults, and compare the results with its line (`test/fleet/injected.ts`).',
+    'Most test hosts have no firewall, so the check `cluster-ports` warns on them. [Ports](ports.md) explains that check.',
     ...MODULES.flatMap(({ name, checks }) => {
       const rows = checks.map(({ id, title, criterion }) => [code(id), title, criterion]);
-      return [`## ${name}`, table(['check', 'title', 'passes when'], rows)];
+      return [`## ${name}`, table(['check', 'title', 'passes when'], rows), ...describeFaultsOf(name)];
     }),
   ];
 }
@@ -132,6 +135,5 @@ const toPage = (build: () => string[]) => () => `${[NOTICE, ...build()].join('\n
 export const GENERATED_PAGES: Readonly<Record<string, () => string>> = {
   'docs/reference/commands.md': toPage(commandsPage),
   'docs/reference/settings.md': toPage(settingsPage),
-  'docs/reference/checks.md': toPage(checksPage),
-  'docs/checks.md': toPage(faultsPage),
+  'docs/checks.md': toPage(checksPage),
 };
