@@ -233,10 +233,11 @@ export function toValue(measured: string | Count): Pick<CheckResult, 'value' | '
     : { value: `${measured.ok}/${measured.of}`, count: measured };
 }
 
+const EXPLANATION_FIELDS = Explanation.keyof().options;
+
 /** Copies only the fields of an Explanation from a result. Fields without a value are left out. */
 export function pickExplanation(explanation: Explanation): Explanation {
-  const { count, stopped, cause, isOutage, isPartial, fix, repair, log, impact } = explanation;
-  const fields = Object.entries({ count, stopped, cause, isOutage, isPartial, fix, repair, log, impact });
+  const fields = EXPLANATION_FIELDS.map((name) => [name, explanation[name]] as const);
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
