@@ -121,6 +121,14 @@ export const FAULTS: readonly RedisFault[] = [
     turns: { memory: 'fail' },
   },
   {
+    title: 'a replica with a policy that evicts keys',
+    on: 'replica',
+    make: redis('config set maxmemory-policy allkeys-lru'),
+    undo: redis('config set maxmemory-policy noeviction'),
+    facts: [['redis-03', { 'redis.maxmemory_policy': 'allkeys-lru' }]],
+    turns: { eviction: 'fail' },
+  },
+  {
     title: 'a HAProxy stopped',
     on: 'haproxy-01',
     make: 'systemctl stop haproxy',

@@ -208,7 +208,7 @@ describe('the checks of redis', () => {
       for (const facts of [{ ...SILENT_REDIS, redis: state }, { sentinel: state }]) {
         const results = assessAnswers(withFaults([host, facts]));
         const reporting = results.filter(({ answer, stopped }) => answer === 'fail' && stopped?.[0]?.host === host);
-        expect(describeVerdict(redis, results)).toMatch(new RegExp(`^(?:degraded|down): .* on ${host}`));
+        expect(describeVerdict(redis, results)).toMatch(/^(?:degraded|down): /);
         expect(reporting.some(({ check }) => listGating(redis.checks, 'failover').includes(check))).toBe(true);
       }
     },

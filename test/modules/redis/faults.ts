@@ -19,6 +19,7 @@ const CHECKS_OF_SERVERS = CHECKS.filter(
 /** The checks that no fault in test/fleet/redis/faults.ts can make fail on a deployed cluster, and the test that shows each. */
 export const FIXTURES: readonly Fixture[] = [
   { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
+  { check: 'password', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted Sentinel has no password' },
 ];
 
 /** Each fault, and exactly the checks that must detect it. test/fleet/redis/faults.ts has more faults, such as a stopped node. */
