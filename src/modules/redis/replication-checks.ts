@@ -1,4 +1,4 @@
-import { testEach, type Check } from '../shared/checks.ts';
+import { listHosts, testEach, type Check } from '../shared/checks.ts';
 import { attempt, fail, unknown, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -70,7 +70,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       return {
         findings: [testWrites(cluster, 'replica-links'), findings, missingPrimary],
         value: { ok: primary === undefined ? 0 : value.ok, of: REPLICA_COUNT },
-        passText: `${replicas.map(({ host }) => host.name).join(' and ')} follow ${primaryName}`,
+        passText: `${listHosts(replicas).join(' and ')} follow ${primaryName}`,
       };
     },
   },
@@ -122,8 +122,8 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     manualFix:
       'While both replicas are in sync, set `min-replicas-to-write 1` and `min-replicas-max-lag 10` on each node.',
     assess(cluster) {
-      const { servers, primary, missingPrimary } = cluster;
-      const { findings } = testEach(servers, (server) => [
+      const { running, primary, missingPrimary } = cluster;
+      const { findings } = testEach(running, (server) => [
         testSetting(server, 'min-replicas-to-write', REPLICA_COUNT),
         testSetting(server, 'min-replicas-max-lag', MIN_REPLICAS_MAX_LAG_MAX),
       ]);

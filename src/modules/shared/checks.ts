@@ -7,13 +7,27 @@ export interface Check<State> extends CheckSpec {
   assess: (state: State) => Assessment;
 }
 
+/** Returns the host name of each report. */
+export const listHosts = (reports: readonly Pick<Report<unknown>, 'host'>[]): string[] =>
+  reports.map(({ host }) => host.name);
+
 /** Tests each report, or else notes why there is none. The value counts those without findings. */
 export function testEach<One extends Report<unknown>>(
   reports: readonly One[],
   test: (report: One) => Findings,
 ): { findings: Finding[]; value: Count } {
-  const found = reports.map((report) => attempt(() => report.problem ?? test(report)));
-  return { findings: found.flat(), value: { ok: found.filter(({ length }) => length === 0).length, of: found.length } };
+  const { findings, value } = testPeers(reports, test);
+  return { findings, value };
+}
+
+/**
+ * Leaves out the nodes whose program is stopped or hangs. A check that gates nothing may test only the remaining nodes, if another
+ * check of its module reports a node that is down. A node whose state is unknown stays in the list. If all nodes are down, they all
+ * stay, because a check must not pass without having tested a node.
+ */
+export function skipStopped<One extends Report<unknown>>(reports: One[]): One[] {
+  const others = reports.filter(({ problem }) => !problem?.stopped);
+  return others.length > 0 ? others : reports;
 }
 
 /** Like `testEach`, for hosts that stand in for each other: it names the faulty ones, so that the last good one is not restarted. */
@@ -21,10 +35,10 @@ export function testPeers<One extends Report<unknown>>(
   reports: readonly One[],
   test: (report: One) => Findings,
 ): { findings: Finding[]; value: Count; faulty: string[] } {
-  const tested = reports.map((report) => ({ host: report.host.name, findings: testEach([report], test).findings }));
-  const faulty = tested.filter(({ findings }) => findings.length > 0).map(({ host }) => host);
+  const found = reports.map((report) => attempt(() => report.problem ?? test(report)));
+  const faulty = listHosts(reports.filter((_, at) => found[at]?.length));
   return {
-    findings: tested.flatMap(({ findings }) => findings),
+    findings: found.flat(),
     value: { ok: reports.length - faulty.length, of: reports.length },
     faulty,
   };
@@ -72,7 +86,7 @@ export function matchNodes<Node extends Pick<Report<unknown>, 'host'>, Entry>(
   return {
     ours,
     outsiders: listed.filter((entry) => !ours.includes(entry)),
-    missing: nodes.filter((node) => !ours.some((entry) => isSame(node, entry))).map(({ host }) => host.name),
+    missing: listHosts(nodes.filter((node) => !ours.some((entry) => isSame(node, entry)))),
   };
 }
 

@@ -1,4 +1,6 @@
-import type { InjectedFault, Fixture, FaultTable } from '../injected.ts';
+import type { Fault } from '../../modules/answers.ts';
+import { FIXTURES, SILENT_REDIS } from '../../modules/redis/faults.ts';
+import type { InjectedFault, FaultTable } from '../injected.ts';
 import { CANARIES } from './moves.ts';
 
 const redis = (command: string): string =>
@@ -13,31 +15,41 @@ const NO_TILT = `until ${sentinel('info sentinel')} | grep -q tilt:0; do sleep 0
 const signal = (unit: string, name: string): string => `systemctl kill --signal=${name} ${unit}`;
 
 /** The checks that fail without one of the replicas. */
-const REPLICATION_FAILS = { 'replica-links': 'fail', 'replication-lag': 'fail', 'min-replicas': 'fail' } as const;
+const REPLICATION_FAILS = { 'replica-links': 'fail', 'replication-lag': 'fail' } as const;
 
-/** The checks that need both Redis and Sentinel to respond on every node. */
-const SETTINGS_FAIL = { password: 'fail', 'keeps-state': 'fail' } as const;
+interface RedisFault extends InjectedFault {
+  /** The facts that change with the fault. test/modules/redis/assess.test.ts uses them to test `turns` without any hosts. */
+  facts?: Fault[];
+}
 
 /** Faults of Redis, each injected as root on a host; `replica` is never the primary. */
-export const FAULTS: readonly InjectedFault[] = [
+export const FAULTS: readonly RedisFault[] = [
   {
     title: "a replica's Redis stopped",
     on: 'replica',
     make: 'systemctl stop redis-server',
     undo: 'systemctl start redis-server',
-    turns: { ...REPLICATION_FAILS, persistence: 'fail', memory: 'fail', eviction: 'fail', ...SETTINGS_FAIL },
+    facts: [
+      ['redis-03', { ...SILENT_REDIS, redis: 'stopped' }],
+      [
+        'redis-01',
+        {
+          'redis.replicas': 'ip=10.0.0.124,port=6379,state=online,offset=54455,lag=0',
+          'redis.min_slaves_good_slaves': '1',
+        },
+      ],
+    ],
+    turns: { ...REPLICATION_FAILS, persistence: 'fail' },
   },
   {
     title: "a replica's Redis hangs, so its role is unknown",
     on: 'replica',
     make: signal('redis-server', 'STOP'),
     undo: signal('redis-server', 'CONT'),
+    facts: [['redis-03', { ...SILENT_REDIS, redis: 'silent' }]],
     turns: {
       ...REPLICATION_FAILS,
       persistence: 'fail',
-      memory: 'fail',
-      eviction: 'fail',
-      ...SETTINGS_FAIL,
       'one-primary': 'unknown',
       'haproxy-points-to-primary': 'unknown',
       'update-primary': 'unknown',
@@ -52,6 +64,7 @@ export const FAULTS: readonly InjectedFault[] = [
     turns: {
       ...REPLICATION_FAILS,
       'one-primary': 'fail',
+      'min-replicas': 'fail',
       'keeps-state': 'fail',
       'haproxy-points-to-primary': 'fail',
       'update-primary': 'fail',
@@ -62,13 +75,13 @@ export const FAULTS: readonly InjectedFault[] = [
     on: 'replica',
     make: 'systemctl stop redis-sentinel',
     undo: 'systemctl start redis-sentinel',
+    facts: [['redis-03', { sentinel: 'stopped' }]],
     turns: {
       'sentinels-agree': 'fail',
       ckquorum: 'fail',
       'sentinel-peers': 'fail',
       tilt: 'fail',
       settled: 'fail',
-      ...SETTINGS_FAIL,
     },
   },
   {
@@ -108,6 +121,14 @@ export const FAULTS: readonly InjectedFault[] = [
     turns: { memory: 'fail' },
   },
   {
+    title: 'a replica with a policy that evicts keys',
+    on: 'replica',
+    make: redis('config set maxmemory-policy allkeys-lru'),
+    undo: redis('config set maxmemory-policy noeviction'),
+    facts: [['redis-03', { 'redis.maxmemory_policy': 'allkeys-lru' }]],
+    turns: { eviction: 'fail' },
+  },
+  {
     title: 'a HAProxy stopped',
     on: 'haproxy-01',
     make: 'systemctl stop haproxy',
@@ -128,10 +149,6 @@ export const FAULTS: readonly InjectedFault[] = [
     undo: { cable: 'plugged' },
     turns: { 'haproxy-points-to-primary': 'unknown', 'entry-follows': 'unknown', 'update-primary': 'unknown' },
   },
-];
-
-const FIXTURES: readonly Fixture[] = [
-  { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
 ];
 
 export const REDIS_TABLE: FaultTable = {

@@ -1,7 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
+import { listGating } from '../../../src/modules/contract/checks.ts';
+import { redis } from '../../../src/modules/redis/index.ts';
+import { FAULTS as INJECTED_FAULTS } from '../../fleet/redis/faults.ts';
 import type { Fault } from '../answers.ts';
+import { describeVerdict } from '../verdict.ts';
 import { healthy, notPassing, peersSeenBy, assessAnswers, withFaults, withSilence } from './cluster.ts';
 import { FAULTS, SILENT_REDIS } from './faults.ts';
+import { NODES } from './outages.ts';
 
 const STOPPED = { redis: 'stopped', sentinel: 'stopped' };
 
@@ -13,6 +18,14 @@ describe('the checks of redis', () => {
   it.each(FAULTS)('detects %s and fails no other check', (_, faults, noticed) => {
     expect(notPassing(withFaults(...faults))).toEqual(noticed);
   });
+
+  it.each(INJECTED_FAULTS.filter(({ facts }) => facts !== undefined))(
+    'detects the facts of $title as the fleet test expects',
+    ({ facts = [], turns }) => {
+      const expected = Object.entries(turns).map(([check, answer]) => `${check}: ${answer}`);
+      expect(notPassing(withFaults(...facts)).sort()).toEqual(expected.sort());
+    },
+  );
 
   it.each<[check: string, fault: Fault, text: string]>([
     ['replica-links', ['redis-03', { 'redis.master_link_status': 'down' }], 'redis-03 is not connected to the primary'],
@@ -127,13 +140,14 @@ describe('the checks of redis', () => {
       [
         'redis-01',
         {
-          ...SILENT_REDIS,
           'redis.role': 'slave',
           'redis.master_host': '10.0.0.124',
           'redis.saved-primary': '10.0.0.124',
           'redis.master_link_status': 'up',
           'redis.master_last_io_seconds_ago': '0',
-          ...commonFacts(),
+          'redis.run_id': '',
+          'redis.master_repl_offset': '',
+          'redis.min_slaves_good_slaves': '',
         },
       ],
       [
@@ -188,6 +202,18 @@ describe('the checks of redis', () => {
     });
   });
 
+  it.each(NODES.flatMap((host) => ['stopped', 'silent'].map((state) => [host, state] as const)))(
+    'is not healthy, and refuses a failover, while Redis or Sentinel on %s is %s',
+    (host, state) => {
+      for (const facts of [{ ...SILENT_REDIS, redis: state }, { sentinel: state }]) {
+        const results = assessAnswers(withFaults([host, facts]));
+        const reporting = results.filter(({ answer, stopped }) => answer === 'fail' && stopped?.[0]?.host === host);
+        expect(describeVerdict(redis, results)).toMatch(/^(?:degraded|down): /);
+        expect(reporting.some(({ check }) => listGating(redis.checks, 'failover').includes(check))).toBe(true);
+      }
+    },
+  );
+
   it('fails every check of the servers when all servers are stopped', () => {
     const stopped = ['redis-01', 'redis-02', 'redis-03'].map((host): Fault => [
       host,
@@ -197,22 +223,3 @@ describe('the checks of redis', () => {
     expect(others.map(({ check }) => check)).toEqual(['entry-follows']);
   });
 });
-
-/** The facts that every Redis reports, whatever its role. */
-function commonFacts(): Record<string, string> {
-  const keys = [
-    'password',
-    'has-file',
-    'loading',
-    'aof_enabled',
-    'aof_last_write_status',
-    'rdb_last_bgsave_status',
-    'used_memory',
-    'maxmemory',
-    'total_system_memory',
-    'maxmemory_policy',
-    'min-replicas-to-write',
-    'min-replicas-max-lag',
-  ];
-  return Object.fromEntries(keys.map((key) => [`redis.${key}`, healthy()[0]?.facts[`redis.${key}`] ?? '']));
-}

@@ -1,3 +1,6 @@
+import { CHECKS } from '../../../src/modules/redis/checks.ts';
+import { SENTINEL_CHECKS } from '../../../src/modules/redis/sentinel-checks.ts';
+import type { Fixture } from '../../fleet/injected.ts';
 import type { Fault } from '../answers.ts';
 import { healthy, peersSeenBy } from './cluster.ts';
 
@@ -8,9 +11,18 @@ export const SILENT_REDIS = Object.fromEntries(
     .map((key) => [key, '']),
 );
 
-const settings = (answer: string) => ['eviction', 'password', 'keeps-state'].map((check) => `${check}: ${answer}`);
+/** The checks that need an answer from every Redis. Only the Sentinels' checks and `entry-follows` can do without. */
+const CHECKS_OF_SERVERS = CHECKS.filter(
+  (check) => !SENTINEL_CHECKS.includes(check) && check.id !== 'entry-follows',
+).map(({ id }) => id);
 
-/** Each fault, and exactly the checks that must detect it. */
+/** The checks that no fault in test/fleet/redis/faults.ts can make fail on a deployed cluster, and the test that shows each. */
+export const FIXTURES: readonly Fixture[] = [
+  { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
+  { check: 'password', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted Sentinel has no password' },
+];
+
+/** Each fault, and exactly the checks that must detect it. test/fleet/redis/faults.ts has more faults, such as a stopped node. */
 export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   [
     'two primaries',
@@ -180,61 +192,16 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ['a proxy that is down', [['haproxy-02', { proxy: 'stopped' }]], ['haproxy-points-to-primary: fail']],
   ['a proxy with nothing behind it', [['haproxy-02', { proxy: 'silent' }]], ['haproxy-points-to-primary: fail']],
   [
-    'a stopped replica',
+    'an eviction policy while another node is stopped',
     [
+      ['redis-02', { 'redis.maxmemory_policy': 'allkeys-lru' }],
       ['redis-03', { ...SILENT_REDIS, redis: 'stopped' }],
-      ['redis-01', { 'redis.replicas': 'ip=10.0.0.124,port=6379,state=online,offset=54455,lag=0' }],
     ],
-    [
-      'replica-links: fail',
-      'replication-lag: fail',
-      'min-replicas: fail',
-      'persistence: fail',
-      'memory: fail',
-      ...settings('fail'),
-    ],
-  ],
-  [
-    'a replica that hangs, so that its role is unknown',
-    [['redis-03', { ...SILENT_REDIS, redis: 'silent' }]],
-    [
-      'one-primary: unknown',
-      'replica-links: fail',
-      'replication-lag: fail',
-      'min-replicas: fail',
-      'persistence: fail',
-      'memory: fail',
-      ...settings('fail'),
-      'haproxy-points-to-primary: unknown',
-      'update-primary: unknown',
-    ],
-  ],
-  [
-    'a stopped Sentinel',
-    [['redis-03', { sentinel: 'stopped' }]],
-    [
-      'sentinels-agree: fail',
-      'ckquorum: fail',
-      'sentinel-peers: fail',
-      'tilt: fail',
-      'settled: fail',
-      'password: fail',
-      'keeps-state: fail',
-    ],
+    ['replica-links: fail', 'replication-lag: fail', 'persistence: fail', 'eviction: fail'],
   ],
   [
     'another password',
     [['redis-03', { ...SILENT_REDIS, redis: 'wrong-password' }]],
-    [
-      'one-primary: unknown',
-      'replica-links: unknown',
-      'replication-lag: unknown',
-      'min-replicas: unknown',
-      'persistence: unknown',
-      'memory: unknown',
-      ...settings('unknown'),
-      'haproxy-points-to-primary: unknown',
-      'update-primary: unknown',
-    ],
+    CHECKS_OF_SERVERS.map((check) => `${check}: unknown`),
   ],
 ];
