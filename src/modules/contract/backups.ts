@@ -14,7 +14,7 @@ export const SCHEDULES = {
 /** Something that is backed up and restored as a whole: a cluster, which has its module's name, or a standalone host. */
 export interface BackupSource {
   name: string;
-  /** Its driver on the backup host: see backup/scripts/lib/jobs.py. */
+  /** Selects the driver on the backup host: the kind `redis` has `redis_driver.py`. See backup/scripts/lib/jobs.py. */
   kind: string;
   hosts: readonly Host[];
   schedule: keyof typeof SCHEDULES;

@@ -17,7 +17,7 @@ const LIBRARY_NAME = /^([a-z0-9-]+\/)?([a-z0-9-]+\.sh|[a-z0-9_]+\.py)$/;
 /** The line in which a script or library names the libraries it needs, in order. */
 const NEEDS_LINE = /^# needs: (.+)$/m;
 
-/** A Python file needs those of ours that it imports. */
+/** A Python file also needs those of our files that it imports. */
 const IMPORT_LINE = /^ *(?:from|import) (\w+)/gm;
 
 /** A truncated script does nothing without this line. Bash reads the script from stdin, so `main` must not. */
@@ -67,11 +67,23 @@ export function resolveNeeds(names: readonly string[], module: string): string[]
 }
 
 function readNeeds(path: string): string[] {
-  if (path.endsWith('.sh')) return NEEDS_LINE.exec(load(path))?.[1]?.trim().split(/\s+/) ?? [];
-  return [...load(path).matchAll(IMPORT_LINE)]
+  const named = NEEDS_LINE.exec(load(path))?.[1]?.trim().split(/\s+/).flatMap(expandWildcard) ?? [];
+  if (path.endsWith('.sh')) return named;
+  const imported = [...load(path).matchAll(IMPORT_LINE)]
     .map(([, name]) => pathOfLibrary(`${name}.py`, findOwner(path)))
-    .filter(exists)
-    .map((imported) => `${findOwner(imported)}/${basename(imported)}`);
+    .filter(exists);
+  return [...named, ...imported.map(nameLibrary)];
+}
+
+/** In a `# needs:` line, `*_driver.py` stands for the libraries of all modules whose names end in `_driver.py`. */
+function expandWildcard(name: string): string[] {
+  if (!name.startsWith('*')) return [name];
+  const paths = readdirSync(projectFile('src/modules')).flatMap(listOwnLibraries);
+  return paths.filter((path) => path.endsWith(name.slice(1))).map(nameLibrary);
+}
+
+function nameLibrary(path: string): string {
+  return `${findOwner(path)}/${basename(path)}`;
 }
 
 /** A library as shell. A Python file becomes an entry of PYTHON_FILES, for scripts/lib/python.sh. */
@@ -80,13 +92,14 @@ export function loadLibrary(path: string): string {
 }
 
 /**
- * Path below src/modules of a library that a script of `module` needs: anywhere in the module's own
- * `scripts/lib/`, else in `shared/scripts/lib/`. `mariadb/accounts.sh` names a library of another module.
+ * Returns the path below src/modules of a library that a script of `module` needs. The library may be anywhere in the
+ * module's own `scripts/lib/`, or else in that of `shared`, or else in that of `backup`, on which backup drivers are
+ * built. `mariadb/accounts.sh` names a library of another module.
  */
 function pathOfLibrary(library: string, module: string): string {
   if (!LIBRARY_NAME.test(library)) throw defect(`A script of ${module} needs ${library}, which is not a library.`);
   const [owner, name] = library.includes('/') ? [findOwner(library), basename(library)] : [module, library];
-  const paths = [owner, 'shared'].flatMap(listOwnLibraries);
+  const paths = [owner, 'shared', 'backup'].flatMap(listOwnLibraries);
   return paths.find((path) => basename(path) === name) ?? `shared/scripts/lib/${name}`;
 }
 

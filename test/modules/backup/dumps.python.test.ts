@@ -101,7 +101,7 @@ describeWithPython()('the full backups of a PostgreSQL that was emptied', () => 
     ['accept it after two days', ['0', '7', '9'], 'False'],
   ])('%s', async (_case, days, suspects) => {
     const { facts } = await runShell('PYTHON_FILES[case.py]=$FULL_BACKUPS_PROGRAM; run_python case.main "$@"', {
-      needs: ['lib.sh', 'python.sh', 'script.py', 'backup/pg_series.py'],
+      needs: ['lib.sh', 'python.sh', 'script.py', 'postgresql/pg_series.py'],
       inputs: { FULL_BACKUPS_PROGRAM },
       args: days,
     });

@@ -8,7 +8,7 @@
 
 PUSH=keybuzz-push-k3s
 
-# The other side is backup/scripts/lib/k3s/k3s_driver.py.
+# The other side is lib/backup/k3s_driver.py.
 push_program() {
   cat <<'END'
 #!/bin/bash

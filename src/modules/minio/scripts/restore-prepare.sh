@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh python.sh minio.sh backup-login.sh backup/commands.py upload.py
+# needs: lib.sh python.sh minio.sh backup-login.sh upload.py
 #
 # Purpose: on the backup host, make sure that MinIO can take the copy.
 # Changes: the saved login, as a rebuilt MinIO may have another.

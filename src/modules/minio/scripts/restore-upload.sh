@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh python.sh backup/commands.py upload.py
+# needs: lib.sh python.sh upload.py
 #
 # Purpose: on the backup host, upload the copy to MinIO.
 # Changes: new buckets and objects; in a rebuilt MinIO also users and policies.

@@ -8,7 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
-from jobs import DRIVERS
+from jobs import find_driver
 from off_site import DAMAGE_FIX
 from sandbox import stop_following_links
 from scratch import Scratch
@@ -46,7 +46,7 @@ def explaining():
 
 def describe(source):
     return {
-        **DRIVERS[source.kind].describe(source),
+        **find_driver(source).describe(source),
         "now": time.time(),
         "addresses": source.addresses,
         "isBackingUp": is_running(source.unit("backup")),
@@ -137,7 +137,7 @@ def run_missing_jobs(mode, *names):
 @explaining()
 def make_copy(mode, name, purpose, at):
     source, moment = find_source(name), int(at) if at else None
-    driver, is_copy = DRIVERS[source.kind], purpose == "kept"
+    driver, is_copy = find_driver(source), purpose == "kept"
     reached = driver.plan_restore(source, moment, is_copy)
     when = "the start of this run" if reached is None else format_time(reached)
     loss = getattr(driver, "loss", "all later writes are lost")
@@ -200,11 +200,11 @@ def restore_volume(mode, at):
         change("directory", VOLUME, "filled from the off-site copy, predicted")
         return
     source = find_source("off-site")
-    snapshot = DRIVERS[source.kind].choose(source, int(at) if at else None)
+    snapshot = find_driver(source).choose(source, int(at) if at else None)
     when = format_time(snapshot.at)
     change("directory", VOLUME, f"restored as of {when}; its backups are kept in before-restore-<date>")
     if mode == "apply":
-        damaged = DRIVERS[source.kind].fetch_volume(source, snapshot)
+        damaged = find_driver(source).fetch_volume(source, snapshot)
         # After a second try, the newest of these only has what the first try restored.
         fact("kept-data", ", ".join(sorted(map(str, VOLUME.glob("before-restore-*")))))
         if damaged:

@@ -1,5 +1,8 @@
 """What the backup host's systemd units run: `jobs.py <job> <source>`. It needs no KeyBuzz.
 
+A module's driver is in the file scripts/lib/backup/<module>_driver.py of that module. The driver is the object `DRIVER`
+in that file. If the file has no such object, the file's own functions are the driver.
+
 A driver has these functions, which take a source and raise BackupError. A `moment` is None for the last write.
 
     back_up, test_restore          return the job's result, with a `text` for people and the version of the `software`
@@ -12,34 +15,30 @@ A driver has these functions, which take a source and raise BackupError. A `mome
 Its optional `loss` says what a restore costs, if not all later writes.
 """
 
+# needs: *_driver.py
+
 import os
 import sys
 import time
+from importlib import import_module
 
-import pg_driver
-from k3s_driver import K3sDriver
-from maria_driver import MariadbDriver
-from minio_driver import MinioDriver
 from off_site import OffSiteDriver
 from own_state import OwnStateDriver
-from rabbit_driver import RabbitDriver
-from redis_driver import RedisDriver
 from sandbox import stop_following_links
 from scratch import remove_expired
 from store import BackupError, find_source, quote
 
-DRIVERS = {
-    "postgresql": pg_driver,
-    "mariadb": MariadbDriver(),
-    "redis": RedisDriver(),
-    "rabbitmq": RabbitDriver(),
-    "minio": MinioDriver(),
-    "k3s": K3sDriver(),
-    "keybuzz": OwnStateDriver(),
-    "off-site": OffSiteDriver(),
-}
+# These two sources belong to the module `backup` itself.
+OWN_DRIVERS = {"keybuzz": OwnStateDriver(), "off-site": OffSiteDriver()}
 
 RECONNECT_SECONDS = 3
+
+
+def find_driver(source):
+    if source.kind in OWN_DRIVERS:
+        return OWN_DRIVERS[source.kind]
+    file = import_module(f"{source.kind}_driver")
+    return getattr(file, "DRIVER", file)
 
 
 def record(source, job, work):
@@ -81,7 +80,7 @@ def main(job, name, ending=None):
     """systemd calls it again after a backup or restore test, with its SERVICE_RESULT as `ending`."""
     stop_following_links()
     source = find_source(name)
-    driver = DRIVERS[source.kind]
+    driver = find_driver(source)
     if ending is not None:
         if ending != "success":
             record_crash(source, job)

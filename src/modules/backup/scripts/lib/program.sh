@@ -18,9 +18,10 @@ deploy_program() {
   ensure_dir "$VOLUME/copies" 0700 root:root
   ensure_dir "$SETTINGS_DIRECTORY" 0755 root:root
   ensure_dir "$PROGRAM_DIRECTORY" 0755 root:root
+  # A timer may start a job at any moment. jobs.py is written last, so that a new jobs.py always finds its drivers.
   while read -r file; do
     ensure_quietly "$PROGRAM_DIRECTORY/$file" 0644 root:root printf %s "${PYTHON_FILES[$file]}"
-  done < <(printf '%s\n' "${!PYTHON_FILES[@]}" | sort)
+  done < <(printf '%s\n' "${!PYTHON_FILES[@]}" | grep -vx jobs.py | sort && echo jobs.py)
   ensure_quietly "$SETTINGS_DIRECTORY/repositories.ini" 0600 root:root \
     run_python passwords.print_repositories "$OFF_SITE" "$OFF_SITE_USER" "$1"
   ensure_file "$SETTINGS_DIRECTORY/settings.json" 0644 root:root printf %s "$SETTINGS"

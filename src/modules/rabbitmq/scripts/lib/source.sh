@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
-# needs: system.sh preflight.sh services.sh rabbitmq.sh backup/rabbit_api.py restore.py
+# needs: system.sh preflight.sh services.sh rabbitmq.sh restore.py
 #
 # Purpose: what backups and restores need on a node.
 # Changes: the user keybuzz_backup.

@@ -116,3 +116,6 @@ class K3sDriver(DumpDriver):
             "text": f"etcd reads {count(len(keys), 'key')} from the snapshot, and the server token belongs to it",
             "command": f"ls -l {scratch.dump}",
         }
+
+
+DRIVER = K3sDriver()

@@ -151,3 +151,6 @@ class RedisDriver(DumpDriver):
             "notBackedUp": count(users, "ACL user") if users else "",
             "command": f"redis-cli -s {scratch.work}/run/redis.sock",
         }
+
+
+DRIVER = RedisDriver()

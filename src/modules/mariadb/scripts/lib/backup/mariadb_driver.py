@@ -194,3 +194,6 @@ class MariadbDriver(DumpDriver):
             "windows": list_windows(snapshots, chains)[-LISTED_MAX:],
             "stream": None if state.pop("isOff") else {**state, "until": until, "gap": gap},
         }
+
+
+DRIVER = MariadbDriver()

@@ -122,3 +122,6 @@ class RabbitDriver(DumpDriver):
             "notBackedUp": "the messages",
             "command": f"less {scratch.dump / FILE}",
         }
+
+
+DRIVER = RabbitDriver()

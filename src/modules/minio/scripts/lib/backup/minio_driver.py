@@ -237,3 +237,6 @@ class MinioDriver(DumpDriver):
         checked = self.make_copy(scratch, snapshot)
         write_json(scratch.work / "backup.json", {"at": snapshot.at, "identity": snapshot.notes["identity"]})
         return describe_copy(snapshot, checked)
+
+
+DRIVER = MinioDriver()
