@@ -1,5 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { planChecklist } from '../../src/commands/planning/stages.ts';
+import { offers } from '../../src/commands/verbs/help.ts';
+import { listUncovered } from '../../src/modules/backup/sources.ts';
 import type { HostReport } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { createModules } from '../../src/modules/index.ts';
@@ -36,6 +38,11 @@ const qdrant = defineModule({
     },
   ],
   checklist: [{ section: 'stateful', title: 'Qdrant' }],
+  backup: {
+    schedule: 'daily',
+    packages: ['jq'],
+    access: () => [{ id: 'access', title: 'Set up access to qdrant', script: 'backup-access.sh' }],
+  },
 });
 
 /** The answer for the check `cluster-ports`, which the module gets for its port `from peers`. */
@@ -76,6 +83,21 @@ describe('a module that is added to the list', () => {
       { title: 'Qdrant', answer: 'pass', evidence: '2 of 2 checks passed' },
       { title: 'Backups' },
     ]);
+  });
+
+  it('is set up by `deploy backup`, with the packages that it needs', () => {
+    const [tools, access] = moduleNamed('backup').operations.deploy?.(inventory, '') ?? [];
+    expect(tools).toMatchObject({ work: [{ inputs: { SOURCES: ['qdrant'], PACKAGES: ['jq'] } }] });
+    expect(access).toMatchObject({ script: 'qdrant/backup-access.sh', work: [{ host: 'vector-db-01' }] });
+  });
+
+  it('is no longer listed as data without a backup', () => {
+    expect(listUncovered([], inventory)).toContain('Qdrant');
+    expect(listUncovered(modules, inventory)).not.toContain('Qdrant');
+  });
+
+  it('offers `backup` and `restore`, although it has no nodes that can fail over', () => {
+    expect(['backup', 'restore'].map((verb) => offers(qdrant, verb))).toEqual([true, true]);
   });
 
   it('gets its ports opened by base, which also takes its lock', () => {

@@ -32,7 +32,7 @@ const needsModule = ({ parameters }: Verb): boolean =>
  */
 export function offers(module: Module, verb: string): boolean {
   const hasNodes = module.leave !== undefined && module.roles !== undefined;
-  if (['backup', 'restore'].includes(verb)) return hasNodes && module.backups !== undefined;
+  if (['backup', 'restore'].includes(verb)) return module.backups !== undefined;
   return [
     ...listVerbs(module),
     ...(hasNodes ? ['logs', 'restart'] : []),

@@ -60,7 +60,10 @@ function installTools(site: Site<'stores'>, sources: readonly Source[]): ScriptT
     risk: 'safe',
     script: 'deploy-host.sh',
     on: site.stores,
-    inputs: (host) => programInputs(site, sources, host),
+    inputs: (host) => ({
+      ...programInputs(site, sources, host),
+      PACKAGES: [...new Set(sources.flatMap(({ packages = [] }) => packages))],
+    }),
     timeoutSeconds: 900,
   };
 }
@@ -210,7 +213,7 @@ export function createBackup(modules: readonly Module[]): Module {
     },
     checks: CHECKS,
     monitoring: { isBackground: true },
-    read: (site, reports) => readBackups(site, choose(site), reports),
+    read: (site, reports) => readBackups(site, modules, reports),
     checklist: [{ section: 'stateful', title: 'Backups' }],
     traces: [SETTINGS],
     operations: {

@@ -12,9 +12,9 @@ export const OFF_SITE = 'off-site';
 /** A source, with the name of the module that defines it. */
 export type Source = BackupSource & { module: string };
 
-type Owner = Pick<Module, 'name' | 'backups'>;
+export type Owner = Pick<Module, 'name' | 'backups'>;
 
-/** Data that no source covers, by the hosts that have it. */
+/** Data that may have no backup, by the hosts that have it. An entry is skipped if a module backs up its hosts. */
 const UNCOVERED: Readonly<Record<string, Selector>> = {
   'Kubernetes volumes': { subrole: 'worker' },
   Vault: { subrole: 'vault' },
@@ -59,7 +59,10 @@ export function assertExclusionsKnown(modules: readonly Owner[], inventory: Inve
 }
 
 /** What this platform has no backup of, as people call it. */
-export function listUncovered(inventory: Inventory): string[] {
-  const present = Object.entries(UNCOVERED).filter(([, hosts]) => select(inventory, hosts).length > 0);
+export function listUncovered(modules: readonly Owner[], inventory: Inventory): string[] {
+  const covered = modules.flatMap(({ backups }) => backups?.(inventory) ?? []).flatMap(({ hosts }) => hosts);
+  const present = Object.entries(UNCOVERED).filter(([, hosts]) =>
+    select(inventory, hosts).some((host) => !covered.includes(host)),
+  );
   return [...inventory.platform.backup.exclude, ...present.map(([name]) => name)];
 }

@@ -5,7 +5,15 @@ import { DISK, type DiskReport } from '../shared/disk.ts';
 import { json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { fail, type Finding } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
-import { listOrchestrators, listUncovered, OFF_SITE, OWN_STATE, type Source } from './sources.ts';
+import {
+  listOrchestrators,
+  listSources,
+  listUncovered,
+  OFF_SITE,
+  OWN_STATE,
+  type Owner,
+  type Source,
+} from './sources.ts';
 
 /** Seconds since 1970, by the backup host's clock. */
 const moment = z.number().min(0).max(1e10);
@@ -83,8 +91,9 @@ export interface Backups {
   uncovered: string[];
 }
 
-/** Parses what the status scripts have reported about these sources. */
-export function readBackups(site: Site<'stores'>, sources: readonly Source[], reports: readonly HostReport[]): Backups {
+/** Parses what the status scripts have reported about the sources of these modules. */
+export function readBackups(site: Site<'stores'>, modules: readonly Owner[], reports: readonly HostReport[]): Backups {
+  const sources = listSources(modules, site);
   const [store] = site.stores;
   const facts = { state: json(SourceState), unreadable: text.optional() };
   const skipped = readReport({ key: `source.${OFF_SITE}`, facts }, store, reports).known.state?.skipped;
@@ -114,6 +123,6 @@ export function readBackups(site: Site<'stores'>, sources: readonly Source[], re
     orchestrators: readReports(HOST, listOrchestrators(sources), reports),
     disks: [readReport(DISK, store, reports)],
     sources: sources.map(readSource),
-    uncovered: listUncovered(site),
+    uncovered: listUncovered(modules, site),
   };
 }

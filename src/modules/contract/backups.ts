@@ -20,6 +20,11 @@ export interface BackupSource {
   schedule: keyof typeof SCHEDULES;
   /** What carries its writes to the backup host between two backups. */
   stream?: 'WAL' | 'binlog';
+  /**
+   * The Debian packages that the driver needs on the backup host. If a package would start a server, name the server's
+   * unit too, as in `etcd-server=etcd.service`. That unit is then not started.
+   */
+  packages?: readonly string[];
   /** In `deploy backup`: let the backup host read it. */
   access: Step[];
   /** In `restore`: fetch the checked copy, while the service still runs. If one fails, the run ends. */

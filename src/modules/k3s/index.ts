@@ -4,7 +4,7 @@ import { downloadInputs, withAddresses } from '../shared/inputs.ts';
 import { formatManifest } from '../shared/kubernetes.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { ROLLING, TEST } from '../shared/steps.ts';
-import { listBackupSources } from './backups.ts';
+import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { INGRESS_NAMESPACE, PORTS, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
@@ -95,7 +95,7 @@ export const k3s = defineCluster({
     { section: 'failovers', title: 'K3s master' },
   ],
   traces: ['6443', 'k3s.service', 'k3s-agent.service', '/opt/keybuzz/k3s/data'],
-  backups: listBackupSources,
+  backup: BACKUP,
   // The cluster is found each time, so there is no service to record. A master of kubeadm refuses a failover itself.
   adoption: { ports: {}, canFailOver: true, isAnySize: true },
 

@@ -6,7 +6,7 @@ import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
 import { listPeerAddresses } from '../shared/ports.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
-import { listBackupSources } from './backups.ts';
+import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { chooseForDeploy, chooseForFailover, withDanger } from './outage.ts';
@@ -68,7 +68,7 @@ export const mariadb = defineCluster({
   adoption: { ports: { servers: ['3306'] }, canFailOver: true },
   repairs: REPAIRS,
   choices: { deploy: chooseForDeploy, failover: chooseForFailover },
-  backups: listBackupSources,
+  backup: BACKUP,
 
   // If no node runs, the only one that may bootstraps the cluster. The others then join, or restart with a new configuration.
   deploy: ({ servers }) => [

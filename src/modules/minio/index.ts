@@ -4,7 +4,7 @@ import { dnsRecordsStep, nodeHost, s3Host } from '../shared/dns-records.ts';
 import { downloadInputs, withAddresses } from '../shared/inputs.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, TEST, type Installation, type ScriptTask } from '../shared/steps.ts';
-import { listBackupSources } from './backups.ts';
+import { BACKUP } from './backups.ts';
 import { CHECKS, refuseHeal } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { SERVER_PIN } from './pin.ts';
@@ -84,7 +84,7 @@ export const minio = defineCluster({
   checklist: [{ section: 'stateful', title: 'MinIO' }],
   traces: ['9000', ...MINIO.units, DATA],
 
-  backups: listBackupSources,
+  backup: BACKUP,
   adoption: { ports: { servers: ['9000'] }, canFailOver: true },
 
   deploy: ({ servers, platform }) => [

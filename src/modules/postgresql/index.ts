@@ -2,7 +2,7 @@ import { defineCluster } from '../shared/define-cluster.ts';
 import { backupInputs } from '../shared/inputs.ts';
 import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, type Installation } from '../shared/steps.ts';
-import { listBackupSources } from './backups.ts';
+import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { installEtcd, listEndpoints, migrateToEtcd, replaceLostPrimary, testEndpoints } from './operations.ts';
@@ -164,7 +164,7 @@ export const postgresql = defineCluster({
 
   operations: { 'failover --emergency': replaceLostPrimary, migrate: migrateToEtcd },
   repairs: REPAIRS,
-  backups: listBackupSources,
+  backup: BACKUP,
 
   remove: ({ servers, proxies }) => [
     removalTask({

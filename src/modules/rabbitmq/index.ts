@@ -2,7 +2,7 @@ import { defineCluster } from '../shared/define-cluster.ts';
 import { withAddresses } from '../shared/inputs.ts';
 import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
-import { listBackupSources } from './backups.ts';
+import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { START_ALL } from './repairs.ts';
@@ -75,7 +75,7 @@ export const rabbitmq = defineCluster({
     { section: 'failovers', title: 'RabbitMQ' },
   ],
   traces: ['5672', ...RABBITMQ.units, DATA],
-  backups: listBackupSources,
+  backup: BACKUP,
   adoption: { ports: { servers: ['5672'], proxies: ['5672'] }, canFailOver: true },
 
   // Joining nodes recognise the cluster by its users. What is replicated to every node is created once all have joined.

@@ -2,7 +2,7 @@ import { defineCluster } from '../shared/define-cluster.ts';
 import { withAddresses } from '../shared/inputs.ts';
 import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
-import { listBackupSources } from './backups.ts';
+import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster, seedFirst } from './cluster.ts';
 import { chooseForDeploy, chooseForFailover } from './primary.ts';
@@ -119,7 +119,7 @@ export const redis = defineCluster({
     { section: 'failovers', title: 'Redis' },
   ],
   traces: ['6379', 'redis-server.service', DATA],
-  backups: listBackupSources,
+  backup: BACKUP,
 
   adoption: {
     ports: { servers: ['6379', '26379'], proxies: ['6379'] },

@@ -1,21 +1,47 @@
 import { DefectError } from '../../core/errors.ts';
-import { select, type Host, type Inventory } from '../../inventory/index.ts';
+import { select, type Host, type Inventory, type Platform, type Selector } from '../../inventory/index.ts';
 import { importsCredentials } from '../contract/adopted.ts';
+import { TRANSFER_SECONDS, type BackupSource } from '../contract/backups.ts';
 import type { HostReport } from '../contract/checks.ts';
-import type { Adoption, Module, Operation, Refusal, Restarted, Role } from '../contract/module.ts';
+import type { Adoption, Module, Operation, Refusal, Restarted, Role, Roles } from '../contract/module.ts';
 import { type Choice, type Inputs, type Step, BOT_ITSELF } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
 import { assessClusterPorts, CLUSTER_PORTS, listClusterPortProbes } from './cluster-ports.ts';
 import { guardNodes } from './guards/index.ts';
+import { backupInputs, clusterInputs } from './inputs.ts';
 import { hasClusterPorts } from './ports.ts';
 import { chooseRepair, listRepairTasks, withSafeRepair, type Repair } from './repairs.ts';
-import { findSite, listMembers, withAnySize, type Site } from './roles.ts';
-import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
+import { findSite, listMembers, selectMembers, withAnySize, type Site } from './roles.ts';
+import { checksStep, expandScript, expandTask, type HostScript, type ScriptTask, type Task } from './steps.ts';
 
 /** Returns a module's tasks for a command, in order. `host` is the host that the command names, if any. */
 export type Tasks<R extends string> = (site: Site<R>, host?: string) => Task[];
 
+/** A source of backups with its hosts. `stores` has the backup host, or is empty on a platform without one. */
+interface SourceSite extends Pick<BackupSource, 'name' | 'hosts'> {
+  stores: readonly Host[];
+  platform: Platform;
+}
+
+/** By default, the script of such a task runs on all hosts of the source, and may take TRANSFER_SECONDS. */
+type BackupTasks = (source: SourceSite) => (Step | (Omit<ScriptTask, 'on' | 'timeoutSeconds'> & Partial<HostScript>))[];
+
+/**
+ * A module's backup as its author writes it. The hosts of the module's first role are one source, which has the
+ * module's name. BackupSource explains the fields.
+ */
+export interface Backup extends Pick<BackupSource, 'schedule' | 'stream' | 'onlyAdds' | 'packages'> {
+  /** Selects hosts outside the cluster. Each of these hosts is a source of its own, which has the host's name. */
+  standalone?: Selector;
+  /** Returns the inputs that all scripts get, in addition to SOURCE, BACKUP_ADDRESS and those of `clusterInputs`. */
+  inputs?: (source: SourceSite) => Inputs;
+  access: BackupTasks;
+  fetch?: BackupTasks;
+  replace?: BackupTasks;
+}
+
 type Derived =
+  | 'backups'
   | 'roles'
   | 'hosts'
   | 'probes'
@@ -51,6 +77,8 @@ export interface Definition<R extends string, State>
   repairs?: readonly Repair<NoInfer<R>, NoInfer<State>>[];
   /** The decisions that compare hosts, by name. A task names one in its field `choice`. */
   choices?: Readonly<Record<string, (state: NoInfer<State>) => Choice | Refusal>>;
+  /** A module with this field also needs a driver in scripts/lib/backup. See src/modules/backup/README.md. */
+  backup?: Backup;
   /** A module with this field also gets the operations `adopt` and `adopt --undo`. */
   adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
   leave?: (site: Site<R>, restarted: Restarted) => Task[];
@@ -132,6 +160,30 @@ function withClusterPorts(module: Module): Module {
   };
 }
 
+/** Returns a module's sources of backups. Unlike an operation, a backup accepts any number of hosts. */
+function listBackupSources(kind: string, roles: Roles, backup: Backup, inventory: Inventory): BackupSource[] {
+  const { standalone, inputs, access, fetch, replace, ...settings } = backup;
+  const defineSource = (name: string, hosts: readonly Host[]): BackupSource => {
+    const site = { name, hosts, stores: select(inventory, { role: 'backup' }), platform: inventory.platform };
+    const owner = {
+      name: kind,
+      inputs: { ...clusterInputs({ servers: hosts }), ...backupInputs(inventory), SOURCE: name, ...inputs?.(site) },
+    };
+    const expand = (tasks?: BackupTasks) =>
+      tasks?.(site).map((task) =>
+        'kind' in task ? task : expandTask({ on: hosts, timeoutSeconds: TRANSFER_SECONDS, ...task }, owner),
+      ) ?? [];
+    return { ...settings, name, kind, hosts, access: expand(access), fetch: expand(fetch), replace: expand(replace) };
+  };
+  const [first] = Object.values(roles);
+  const nodes = first ? selectMembers(first, inventory) : [];
+  const others = standalone ? select(inventory, standalone) : [];
+  return [
+    ...(nodes.length === 0 ? [] : [defineSource(kind, nodes)]),
+    ...others.map((host) => defineSource(host.name, [host])),
+  ];
+}
+
 /** Returns the choice with this name. Throws DefectError if a task names a choice that its module doesn't have. */
 function getChoice<Choose>(choices: Readonly<Record<string, Choose>>, name: string): Choose {
   const choose = choices[name];
@@ -147,7 +199,8 @@ function getChoice<Choose>(choices: Readonly<Record<string, Choose>>, name: stri
  * lock that has its name.
  */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
-  const { hosts, inputs, status, read, repairs = [], choices, adoption, leave, rejoin, catchUp, ...data } = definition;
+  const { hosts, inputs, status, read, repairs = [], choices, adoption, backup, ...rest } = definition;
+  const { leave, rejoin, catchUp, ...data } = rest;
   const { name, roles = {} as Record<R, Role> } = definition;
   const checkedRoles = adoption?.isAnySize ? withAnySize(roles) : roles;
   const siteIn = (inventory: Inventory) => findSite(name, checkedRoles, inventory);
@@ -176,6 +229,7 @@ export function defineModule<State, R extends string = never>(definition: Defini
     operations: Object.fromEntries(
       Object.entries(operations).map(([command, tasks]) => [command, expand(tasks, roles)]),
     ),
+    ...(backup && { backups: (inventory) => listBackupSources(name, roles, backup, inventory) }),
     ...(leave && { leave: expand(leave) }),
     ...(rejoin && { rejoin: expand(rejoin) }),
     ...(catchUp && { catchUp: expand(catchUp) }),

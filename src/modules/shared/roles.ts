@@ -41,6 +41,11 @@ export function isUnused(roles: Roles, inventory: Inventory): boolean {
   return first !== undefined && select(inventory, first.hosts).length === 0;
 }
 
+/** Returns the hosts that have this role, in the role's order. */
+export function selectMembers({ hosts, order = () => 0 }: Role, inventory: Inventory): Host[] {
+  return select(inventory, hosts).sort(order);
+}
+
 /** Finds the hosts of a module's roles. Throws ConfigError when the inventory has too few or too many. */
 export function findSite<R extends string>(
   module: string,
@@ -55,10 +60,7 @@ export function findSite<R extends string>(
       fix: `Correct ROLE, SUBROLE or DOCKER_STACK in ${inventory.file}.`,
     });
   }
-  const members = Object.entries<Role>(roles).map(([name, { hosts, order = () => 0 }]) => [
-    name,
-    select(inventory, hosts).sort(order),
-  ]);
+  const members = Object.entries<Role>(roles).map(([name, role]) => [name, selectMembers(role, inventory)]);
   return { ...inventory, ...Object.fromEntries(members) } as Site<R>;
 }
 

@@ -105,6 +105,19 @@ export function powerOffStep(module: string, { name, privateIp }: Host, ports: n
   });
 }
 
+/** Returns the task of a restore in which each host of a source fetches the checked copy from the backup host. */
+export function fetchTask(source: string, unreachableFix: string) {
+  return {
+    id: 'fetch',
+    title: 'Fetch the copy',
+    risk: 'safe',
+    script: 'restore-fetch.sh',
+    of: 'backup',
+    secretScope: source,
+    unreachableFix,
+  } as const;
+}
+
 /** What a deploy has put on a host. shared/scripts/remove.sh takes it off. */
 export interface Installation {
   /** The program's name for people. */

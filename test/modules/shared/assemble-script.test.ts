@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { DefectError } from '../../../src/core/errors.ts';
 import { sha256 } from '../../../src/core/hash.ts';
@@ -77,6 +77,14 @@ describe('every script', () => {
     const twice = scripts.flatMap((path) => {
       const names: string[] = assembleScript(path).text.match(/^\w+(?=\(\) [{(])/gm) ?? [];
       return names.filter((name, index) => names.indexOf(name) !== index).map((name) => `${path}: ${name}`);
+    });
+    expect(twice).toEqual([]);
+  });
+
+  it('has no two Python files with the same name, because one would silently replace the other', () => {
+    const twice = scripts.flatMap((script) => {
+      const paths = listLibraries(script).filter((path) => path.endsWith('.py'));
+      return paths.filter((path) => paths.some((other) => other !== path && basename(other) === basename(path)));
     });
     expect(twice).toEqual([]);
   });

@@ -2,7 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh program.sh
 #
 # Purpose: install the tools, settings and units of the backup host. start-jobs.sh starts the jobs.
-# Inputs: those of program.sh.
+# Inputs: those of program.sh, PACKAGES (what the drivers need: each is a name, or name=unit if that unit must not run).
 # Secrets: BACKUP_PASSWORD TRANSFER_PASSWORD OFF_SITE_KEY OFF_SITE_USER? OFF_SITE_PASSWORD?
 # Changes: see docs/backups.md.
 
@@ -18,12 +18,17 @@ preflight() {
   fi
 }
 
-# Only its programs are needed, to open snapshots.
-install_etcd() {
-  ensure_packages etcd-client
-  if [[ -z $(missing_packages etcd-server) ]]; then return 0; fi
-  ensure_package etcd-server etcd.service
-  if applying; then systemctl --quiet disable etcd.service; fi
+install_tools() {
+  local entry packages=(barman dbus restic restic-rest-server)
+  for entry in "${PACKAGES[@]}"; do
+    if [[ $entry != *=* ]]; then
+      packages+=("$entry")
+    elif [[ -n $(missing_packages "${entry%=*}") ]]; then
+      ensure_package "${entry%=*}" "${entry#*=}"
+      if applying; then systemctl --quiet disable "${entry#*=}"; fi
+    fi
+  done
+  ensure_packages "${packages[@]}"
 }
 
 deploy_directories() {
@@ -93,9 +98,7 @@ main() {
   local source
   preflight
   progress 1/3 "installing Barman and restic"
-  ensure_packages barman dbus postgresql-client-17 restic restic-rest-server
-  if [[ " ${SOURCES[*]} " == *" mariadb "* ]]; then ensure_packages mariadb-client; fi
-  if [[ " ${SOURCES[*]} " == *" k3s "* ]]; then install_etcd; fi
+  install_tools
   progress 2/3 "writing the settings"
   deploy_program ''
   deploy_directories
