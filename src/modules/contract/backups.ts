@@ -14,12 +14,17 @@ export const SCHEDULES = {
 /** Something that is backed up and restored as a whole: a cluster, which has its module's name, or a standalone host. */
 export interface BackupSource {
   name: string;
-  /** Its driver on the backup host: see backup/scripts/lib/jobs.py. */
+  /** Selects the driver on the backup host: the kind `redis` has `redis_driver.py`. See backup/scripts/lib/jobs.py. */
   kind: string;
   hosts: readonly Host[];
   schedule: keyof typeof SCHEDULES;
   /** What carries its writes to the backup host between two backups. */
   stream?: 'WAL' | 'binlog';
+  /**
+   * The Debian packages that the driver needs on the backup host. If a package would start a server, name the server's
+   * unit too, as in `etcd-server=etcd.service`. That unit is then not started.
+   */
+  packages?: readonly string[];
   /** In `deploy backup`: let the backup host read it. */
   access: Step[];
   /** In `restore`: fetch the checked copy, while the service still runs. If one fails, the run ends. */
