@@ -236,7 +236,7 @@ describe('messages', () => {
   });
 
   it('name the checks that failed in the first reply to an alert', () => {
-    expect(slackMessage(failedChecksMessage(alert)).text).toBe('3 of 14 checks failed, each involving queue-02');
+    expect(slackMessage(failedChecksMessage(alert)).text).toBe('3 of 15 checks failed, each involving queue-02');
   });
 
   it('name the stopped node in the first reply to an outage', () => {

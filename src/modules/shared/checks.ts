@@ -90,7 +90,7 @@ export function matchNodes<Node extends Pick<Report<unknown>, 'host'>, Entry>(
   };
 }
 
-/** `report_later_restart` in scripts/lib/system.sh reports a unit that has not been restarted since a deploy changed its files. */
+/** `report_later_restart` in scripts/lib/pending.sh reports a unit that has not been restarted since a deploy changed its files. */
 export const LATER_RESTART = { facts: { 'restart-needed': text.optional() } };
 
 export type RestartReport = ReportOn<typeof LATER_RESTART>;

@@ -2,7 +2,7 @@ import type { Call, ScriptResult, World } from '../../../sandbox/fleet/world.ts'
 import type { Inventory } from '../../../src/inventory/index.ts';
 import type { HostReport } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
-import type { HostWork } from '../../../src/modules/contract/plan.ts';
+import type { HostWork, ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { createLineReader } from '../../../src/ssh/protocol/lines.ts';
 import { planSteps } from '../../modules/operations.ts';
 import { keepOwnResults } from '../../modules/answers.ts';
@@ -54,6 +54,21 @@ export function createPlayer(
     return reader.lines;
   }
 
+  function collect(world: World): HostReport[] {
+    return module.probes(inventory).map(({ host, script, inputs }): HostReport => {
+      const lines = play(world, script, { host, inputs }, 'read');
+      const facts = Object.fromEntries(lines.flatMap((line) => (line.kind === 'fact' ? [[line.key, line.value]] : [])));
+      return { host, outcome: 'ok', facts, checks: [], reason: '' };
+    });
+  }
+
+  /** Returns the work of a step on the hosts that the module chooses for it. */
+  function listChosen(world: World, { choice, work }: ScriptStep): HostWork[] {
+    const chosen = choice === undefined ? {} : (module.choose?.(inventory, collect(world), choice) ?? {});
+    if ('reason' in chosen) throw new Error(chosen.reason);
+    return work.filter(({ host }) => chosen.hosts?.includes(host) ?? true);
+  }
+
   return {
     newWorld,
     playVerb(world, verb, mode) {
@@ -61,7 +76,7 @@ export function createPlayer(
       return steps.flatMap((step) => {
         const isShown = (work: HostWork) =>
           play(world, step.script, work, 'check').some(({ kind }) => kind === 'change');
-        const works = step.onlyChanged === true ? step.work.filter(isShown) : step.work;
+        const works = step.onlyChanged === true ? listChosen(world, step).filter(isShown) : step.work;
         return works.flatMap((work) =>
           play(world, step.script, work, step.mode === 'read' ? 'read' : mode).flatMap((line) =>
             line.kind === 'change' ? [`${work.host}: ${line.changeKind} ${line.target}`] : [],
@@ -79,14 +94,7 @@ export function createPlayer(
       });
     },
     notPassing(world) {
-      const answers = module.probes(inventory).map(({ host, script, inputs }): HostReport => {
-        const lines = play(world, script, { host, inputs }, 'read');
-        const facts = Object.fromEntries(
-          lines.flatMap((line) => (line.kind === 'fact' ? [[line.key, line.value]] : [])),
-        );
-        return { host, outcome: 'ok', facts, checks: [], reason: '' };
-      });
-      return keepOwnResults(module.assess(inventory, answers)).flatMap(({ check, answer }) =>
+      return keepOwnResults(module.assess(inventory, collect(world))).flatMap(({ check, answer }) =>
         answer === 'pass' ? [] : [check],
       );
     },

@@ -23,6 +23,9 @@ node_is_ready() {
   api_ready "$ADDRESS" && groups=$(list_nodes "$ADDRESS") && is_ready "$groups" "$NODE"
 }
 
+# Any node may be taken out, so the choice always holds.
+node_confirm_choice() { :; }
+
 # The pods of a node that is not Ready would never end, so it can't be drained.
 node_serves() {
   local groups
@@ -58,6 +61,8 @@ node_leave() {
   touch "$DRAINED_FILE"
   drain_node "$NODE"
 }
+
+node_before_stop() { :; }
 
 # The API of every other master is ready, so etcd has its majority. Pods that were not drained move once the node is not Ready.
 node_replaced() {

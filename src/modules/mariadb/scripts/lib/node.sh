@@ -11,6 +11,9 @@ FAILOVER_STOPS=true
 # The other nodes drop a node once it has been silent for evs.suspect_timeout.
 TAKEOVER_SECONDS=60
 
+# Any node may be taken out, so the choice always holds.
+node_confirm_choice() { :; }
+
 node_serves() { run_python life_cycle.serves; }
 
 node_can_leave() {

@@ -10,6 +10,9 @@ NODE_PORT=$API_PORT
 FAILOVER_STOPS=true
 TAKEOVER_SECONDS=60
 
+# Any node may be taken out, so the choice always holds.
+node_confirm_choice() { :; }
+
 node_serves() {
   require_s3_user
   sees_all_drives "$ADDRESS"
@@ -24,6 +27,11 @@ node_can_leave() {
       "Bring the other nodes and drives back first. See the check drives of minio."
   fi
 }
+
+# Every node accepts every request, so there is nothing to hand over.
+node_leave() { :; }
+
+node_before_stop() { :; }
 
 # Every other node accepts reads and writes.
 node_replaced() {

@@ -15,7 +15,12 @@ node_confirm_choice() { run_python life_cycle.require_lead; }
 
 node_serves() { node_healthy; }
 
+# The checks that gate a failover show whether the replicas can take over.
+node_can_leave() { :; }
+
 node_leave() { run_python life_cycle.leave "${PROXY_ADDRESSES[@]}"; }
+
+node_before_stop() { :; }
 
 node_replaced() { run_python life_cycle.report_successor; }
 

@@ -10,6 +10,9 @@ NODE_PORT=$MARIADB_PORT
 FAILOVER_STOPS=false
 TAKEOVER_SECONDS=60
 
+# node_can_leave checks that this node is still the writer.
+node_confirm_choice() { :; }
+
 node_serves() { run_python writer.serves "${PROXY_ADDRESSES[@]}"; }
 
 node_can_leave() { run_python writer.require_lead "${PROXY_ADDRESSES[@]}"; }

@@ -11,6 +11,9 @@ FAILOVER_STOPS=true
 # Requests of the other nodes to a killed one have to time out first.
 TAKEOVER_SECONDS=90
 
+# Any node may be taken out, so the choice always holds.
+node_confirm_choice() { :; }
+
 node_serves() {
   node_healthy || return 1
   # Spares the slow test, unless some replica is missing.
@@ -30,6 +33,8 @@ node_leave() {
   run_cli rabbitmq-upgrade --timeout 60 await_online_quorum_plus_one
   run_cli rabbitmq-upgrade drain
 }
+
+node_before_stop() { :; }
 
 # Another node responds, sees this node down, and every queue has a leader elsewhere.
 node_replaced() {

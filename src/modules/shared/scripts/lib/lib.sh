@@ -16,7 +16,7 @@ umask 022
 
 # Number of changes printed so far; callers compare it before and after a function to see whether that changed anything.
 CHANGES=0
-# While with_reload or with_restart in system.sh runs a command, this list holds the unit and the action, such as
+# While with_reload or with_restart in pending.sh runs a command, this list holds the unit and the action, such as
 # (haproxy.service reload). Any change then marks that action as pending.
 AFFECTED=()
 DIFF_LINES_MAX=60

@@ -8,23 +8,18 @@
 #   NODE_PORT         a port of the node's service
 #   FAILOVER_STOPS    true if the cluster has no primary to move, so that a failover stops a node
 #   TAKEOVER_SECONDS  how long the others may take to replace it
-# and defines these functions. Those with a * are optional.
-#   node_confirm_choice*  refuses if the reason why the worker has chosen this node for a failover or drill no longer holds
+# and defines these functions.
+#   node_confirm_choice   refuses if the reason why the worker has chosen this node for a failover or drill no longer holds
 #   node_serves           succeeds if the node responds and works in the cluster
-#   node_can_leave*       refuses if the cluster can't spare the node now. It may set CAVEAT, which the approver must know
-#   node_leave*           switches over or drains, and prints that as a change. It does nothing on a replica. If the change has
+#   node_can_leave        refuses if the cluster can't spare the node now. It may set CAVEAT, which the approver must know
+#   node_leave            switches over or drains, and prints that as a change. It does nothing on a replica. If the change has
 #                         the kind `primary` or `writer`, the preflight checks of a failover must pass
-#   node_before_stop*     does whatever else has to happen before the node stops
+#   node_before_stop      does whatever else has to happen before the node stops
 #   node_replaced         succeeds once the other nodes serve without this one
 #   node_rejoin           starts, revives or uncordons the node, and waits until it is in sync
 
 LEFT_FILE=/var/lib/keybuzz/$MODULE.$NODE.left
 CAVEAT=''
-
-node_confirm_choice() { :; }
-node_can_leave() { :; }
-node_leave() { :; }
-node_before_stop() { :; }
 
 # expect_rejoin: call it before the node's first change. For a node that `leaves`, the plan names what only this node has.
 expect_rejoin() {
