@@ -95,7 +95,7 @@ describeWithPython()('asking the management API', () => {
     const body = `${loadFunctions('rabbitmq/status-server.sh')}
       find_service() { :; }; data_directory() { :; }; report_data_disks() { :; }; report_service_volumes() { :; }
       listens() { :; }; diagnose() { :; }; have_replicas_stopped() { :; }
-      API_PORT=${port}; main`;
+      report_later_restart() { :; }; API_PORT=${port}; main`;
     const { facts } = await run(body, { MONITOR_PASSWORD: PASSWORD, APP_PASSWORD: PASSWORD });
     expect(facts['queues.stopped']).toBe('yes');
   });

@@ -28,7 +28,7 @@ main() {
   fi
   mariadb_files
   if [[ $action != restart ]] && unit_is "$MARIADB_UNIT" active; then run_python deploy.ensure_timeouts "${GALERA_TIMEOUTS[@]}"; fi
-  ensure_service "$MARIADB_UNIT"
+  ensure_service "$MARIADB_UNIT" "$action"
   if ! applying; then return 0; fi
   run_python deploy.wait_for_sync "$COPY_SECONDS"
   if ! wait_for "$UPGRADE_SECONDS" is_upgraded; then

@@ -74,7 +74,7 @@ def report(address, port, user, app_user, vhost, queues_path, server_count):
             fact(f"broker.{name}", "holds" if health.code == 200 else "fails")
     report_answer("/feature-flags?columns=name,state,stability", report_flags)
     report_answer("/vhosts?disable_stats=true", report_vhost, vhost)
-    report_answer(queues_path, report_queues, int(server_count))
+    report_answer(queues_path, report_queues, server_count)
     report_answer("/queues?columns=vhost,name,type,messages,consumers", report_backlog, vhost)
     if '"running":false' in nodes.body or checks["critical"].code == 503:
         report_answer("/health/checks/alarms", report_alarms)
@@ -120,7 +120,7 @@ def report_queues(body, server_count):
             lost.append(label)
         if online < members:
             short.append(label)
-        elif members < server_count:
+        elif members < int(server_count):
             few.append(label)
     fact("queues.count", len(quorum))
     fact("queues.short", len(short))
