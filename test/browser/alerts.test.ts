@@ -34,7 +34,7 @@ describe('alerts and the home tab, on the page of the demo', () => {
     await alert.getByText('Queues still work').waitFor();
     const thread = await visitor.openThread('RabbitMQ is down on queue-02');
     // If the node dies during a round, some checks fail a round later, which would void the next test's acknowledgement.
-    await thread.getByText('12 of 14 checks failed').waitFor();
+    await thread.getByText('12 of 15 checks failed').waitFor();
     expect(await visitor.flaws()).toEqual([]);
     await visitor.closeThread();
   });

@@ -100,7 +100,7 @@ describe('the page of the demo', () => {
     const checklist = visitor.newest(/Platform checklist: \d+ of 20 passed/);
     await checklist.waitFor();
     const text = await checklist.innerText();
-    expect(text).toMatch(/RabbitMQ: 14 of 14 checks passed/);
+    expect(text).toMatch(/RabbitMQ: 15 of 15 checks passed/);
     expect(text).toMatch(/MinIO: 10 of 10 checks passed; MinIO gets no more security updates/);
     expect(text).toMatch(/HAProxy: lb-haproxy \(10\.0\.0\.10\): configured correctly/);
     expect(text).toMatch(/Redis: drill today: outage \d+\.\d+s/);
