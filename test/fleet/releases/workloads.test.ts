@@ -51,7 +51,7 @@ describeLong('the workloads of a cluster that somebody else has built', () => {
   }
 
   it('adopts a cluster with one master, and does not reboot that', async () => {
-    expect(describeOutcome(await shop.type('adopt k8s'))).toBe('ok: 9 pass, 2 warn');
+    expect(describeOutcome(await shop.type('adopt k8s'))).toBe('ok: 10 pass, 2 warn');
     expect(await refusalOf(`reboot ${MASTER}`)).toContain(`too few hosts to do without ${MASTER}`);
   });
 
