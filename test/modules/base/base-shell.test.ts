@@ -160,7 +160,8 @@ END`,
   it('plans a restart of systemd-resolved only for other resolvers', async () => {
     fake('systemctl', '');
     const current = `RESOLVER_FILE=${directory}/resolved.conf RESOLVERS=(10.0.0.2); resolver_file >"$RESOLVER_FILE"`;
-    const plan = (address: string) => run(`${current}; RESOLVERS=(${address}); ensure_resolver_file; ensure_resolver`, 'check');
+    const plan = (address: string) =>
+      run(`${current}; RESOLVERS=(${address}); ensure_resolver_file; ensure_resolver`, 'check');
     expect((await plan('10.0.0.3')).changes).toContain('service systemd-resolved.service restart');
     expect((await plan('10.0.0.2')).changes).not.toContain('service systemd-resolved.service restart');
   });
