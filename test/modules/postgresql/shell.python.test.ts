@@ -56,6 +56,17 @@ describeWithPython()('asking Patroni', () => {
     expect(await run(body)).toMatchObject({ exitCode, output: '' });
   });
 
+  it.each([
+    [200, 69, 'There are two primaries: 127.0.0.2 and 127.0.0.4.'],
+    [503, 0, undefined],
+  ])('only lets a primary go on if no other node is a primary (status %d)', async (status, exitCode, reason) => {
+    const port = await patronis({ '127.0.0.2': 200, '127.0.0.4': status });
+    const ran = await run(
+      `PYTHON_FILES[rest_api.py]+='PATRONI_PORT = ${port}'; run_python rest_api.require_no_other_primary`,
+    );
+    expect([ran.exitCode, ran.facts.reason]).toEqual([exitCode, reason]);
+  });
+
   it('authenticates requests that change something, without the password in an argument', async () => {
     const seen: { headers: IncomingMessage['headers']; body: string }[] = [];
     const server = createServer((request, response) => {

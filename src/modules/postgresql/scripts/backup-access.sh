@@ -100,6 +100,7 @@ grant_on_node() {
   reply=$(ask_patroni "$ADDRESS" GET /config) || fail "Can't read the settings of Patroni." "See logs $HOST $SERVICE."
   if ! has_primary; then refuse "PostgreSQL has no primary." "See status postgresql."; fi
   if is_primary "$ADDRESS"; then
+    run_python rest_api.require_no_other_primary
     ensure_role
     ensure_patroni_settings "${reply#*$'\n'}"
   fi

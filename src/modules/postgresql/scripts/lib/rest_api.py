@@ -7,7 +7,7 @@ import json
 import sys
 
 from json_values import look_up
-from script import INPUTS, call_within
+from script import INPUTS, call_within, refuse
 from web import request
 
 PATRONI_PORT = 8008
@@ -55,6 +55,15 @@ def list_others():
 def find_other_primary():
     """Returns the address of another node that is the primary, or None."""
     return next(filter(is_primary, list_others()), None)
+
+
+def require_no_other_primary():
+    """Refuses if another node is a primary, too. Only call this function on a primary."""
+    if other := find_other_primary():
+        refuse(
+            f"There are two primaries: {INPUTS['address']} and {other}.",
+            "Decide which primary has the data to keep. See status postgresql.",
+        )
 
 
 def read_quota(address, port):
