@@ -25,13 +25,13 @@ function testPod(state: State, pod: TroubledPod): Findings {
   };
   if (pod.isCrashing || reason === 'CrashLoopBackOff') {
     const text = `${name} keeps crashing (${exit})`;
-    return pod.isCrashing || isOwn ? { ...cause(text, advice), log: findLog(state, name, app) } : warn(text);
+    return pod.isCrashing || isOwn ? cause(text, { ...advice, log: findLog(state, name, app) }) : warn(text);
   }
   const isOverdue = minutes >= UNREADY_MINUTES_MAX;
-  if (reason === '') return isOverdue && { ...fail(`${name} has not been ready for ${minutes} min`), ...advice };
+  if (reason === '') return isOverdue && fail(`${name} has not been ready for ${minutes} min`, advice);
   // The pods of others may well wait for a node, or for an image that is still being pushed.
   const text = `${name} is not running: ${reason}`;
-  return isOverdue || isOwn ? { ...fail(text), ...advice } : warn(text);
+  return isOverdue || isOwn ? fail(text, advice) : warn(text);
 }
 
 const isCronJob = ({ kind }: AppSummary): boolean => kind === 'CronJob';
@@ -74,11 +74,9 @@ const jobs: Check<State> = {
     const { findings } = testEach(state.clusters, ({ facts }) =>
       facts.apps
         .filter((app) => isCronJob(app) && app.failure !== '')
-        .map(({ name, failure }) => ({
-          ...fail(`The last run of ${name} failed (${failure})`),
-          about: name,
-          log: findLog(state, name, name),
-        })),
+        .map(({ name, failure }) =>
+          fail(`The last run of ${name} failed (${failure})`, { about: name, log: findLog(state, name, name) }),
+        ),
     );
     const all = state.all?.filter(isCronJob) ?? [];
     return {
@@ -95,15 +93,15 @@ const CERTIFICATE_DAYS = { warn: 21, fail: 7 };
 function testCertificate(certificate: Certificate): Findings {
   const { host, state } = certificate;
   if (state === 'absent') return unknown('No worker or load balancer accepts connections on port 443');
-  if (!('days' in certificate)) return { ...fail(`The ingress serves no certificate for ${host}`), about: host };
+  if (!('days' in certificate)) return fail(`The ingress serves no certificate for ${host}`, { about: host });
   if (state === 'uncovered') {
     const fix = 'Put a certificate for that name into the Secret that its Ingress names.';
-    return { ...fail(`The certificate that the ingress serves doesn't cover ${host}`), about: host, fix };
+    return fail(`The certificate that the ingress serves doesn't cover ${host}`, { about: host, fix });
   }
   const { days } = certificate;
   const text = `The certificate of ${host} ${days < 0 ? 'has expired' : `expires in ${count(days, 'day')}`}`;
   if (days < CERTIFICATE_DAYS.fail)
-    return { ...fail(text), about: host, fix: 'Renew it, or find out why its renewal fails.' };
+    return fail(text, { about: host, fix: 'Renew it, or find out why its renewal fails.' });
   return days < CERTIFICATE_DAYS.warn && warn(text);
 }
 

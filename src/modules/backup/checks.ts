@@ -50,7 +50,7 @@ function testUnits({ label, facts: { 'stopped-units': stopped } }: Backups['host
 /** An upgrade of KeyBuzz leaves the installed jobs as they are. */
 function testFiles({ label, facts: { 'outdated-files': outdated } }: Backups['host']): Findings {
   const text = `The backup jobs on ${label} differ from those of this version of KeyBuzz`;
-  return outdated.length > 0 && { ...warn(text), fix: 'Type `deploy backup`.' };
+  return outdated.length > 0 && warn(text, { fix: 'Type `deploy backup`.' });
 }
 
 function testJobs({ host, orchestrators, sources }: Backups): Findings {
@@ -69,7 +69,7 @@ function testRoom(backups: Backups): Findings {
   const needed = 2 * stored.reduce((sum, { backups: own }) => sum + (own.at(-1)?.bytes ?? 0), 0);
   if (needed === 0 || backups.host.facts['free-bytes'] >= needed) return undefined;
   const text = `${backups.host.label} lacks the ${formatBytes(needed)} for the next backups and their restore tests`;
-  return { ...fail(text), fix: 'Enlarge the backup volume.' };
+  return fail(text, { fix: 'Enlarge the backup volume.' });
 }
 
 /** The module's checks, in the order of their results. They read the backups, and don't trust a job's exit code. */

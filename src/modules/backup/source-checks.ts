@@ -27,13 +27,13 @@ function testAge(source: SourceState, what: string, limits: Limits): Findings {
   const failure = reason === undefined ? '' : `: ${withoutFullStop(reason)}`;
   const newest = backups.at(-1);
   if (newest === undefined) {
-    return { ...fail(`There is no ${what}${failure}`), fix: isBackingUp ? 'Wait for the one that is running.' : fix };
+    return fail(`There is no ${what}${failure}`, { fix: isBackingUp ? 'Wait for the one that is running.' : fix });
   }
   const age = now - newest.at;
   const old = `The newest ${what} is ${formatAge(age)} old${failure}`;
   // The age of a weekly backup would only alert a week after its failure.
-  if (failure !== '' && intervalSeconds > DAY) return { ...fail(`The last ${what} failed${failure}`), fix };
-  return grade(age, limits, old, fix) || (failure !== '' && { ...warn(`The last ${what} failed${failure}`), fix });
+  if (failure !== '' && intervalSeconds > DAY) return fail(`The last ${what} failed${failure}`, { fix });
+  return grade(age, limits, old, fix) || (failure !== '' && warn(`The last ${what} failed${failure}`, { fix }));
 }
 
 function testSchedule(source: SourceState): Findings {
@@ -41,10 +41,8 @@ function testSchedule(source: SourceState): Findings {
   const limits = { warn: 1.5 * intervalSeconds, fail: 2 * intervalSeconds };
   return [
     name !== OFF_SITE && testAge(source, `backup of ${name}`, limits),
-    offSiteError !== undefined && {
-      ...fail(`The newest off-site copy lacks backups of ${name}: ${offSiteError}`),
-      fix: DAMAGE_FIX,
-    },
+    offSiteError !== undefined &&
+      fail(`The newest off-site copy lacks backups of ${name}: ${offSiteError}`, { fix: DAMAGE_FIX }),
   ];
 }
 
@@ -52,7 +50,7 @@ function testSheet({ now, confirmedAt = null }: SourceState): Findings {
   const confirm = 'run keybuzz backup key --confirm';
   if (confirmedAt === null) {
     const fix = `As root on the orchestrator, run keybuzz backup key. Store the sheet outside the fleet, then ${confirm}.`;
-    return { ...fail('Nobody has confirmed the current recovery sheet'), fix };
+    return fail('Nobody has confirmed the current recovery sheet', { fix });
   }
   const age = now - confirmedAt;
   return grade(
@@ -75,12 +73,12 @@ function testGaps({ name, isBackingUp, log, stream }: SourceState): Findings {
   if (stream === null || stream.gap === 'none') return undefined;
   if (stream.gap === 'older') {
     const fix = `Type \`status backup ${name}\` for the times that can be restored.`;
-    return { ...warn(`The older ${log} of ${name} has a gap`), fix };
+    return warn(`The older ${log} of ${name} has a gap`, { fix });
   }
   const text = `The latest writes of ${name} can't be restored`;
   return isBackingUp
     ? warn(`${text} until the running backup ends`)
-    : { ...fail(`${text}: its ${log} has a gap`), fix: `Type \`backup ${name}\`.` };
+    : fail(`${text}: its ${log} has a gap`, { fix: `Type \`backup ${name}\`.` });
 }
 
 /** Without a primary there is nothing that a slot could fill, and `streaming` alerts. */
@@ -97,9 +95,9 @@ function testSlot({ name, log, stream }: SourceState): Findings {
 
 function testRestores({ name, now, lastTest }: SourceState): Findings {
   const validate = `Type \`validate backup ${name}\`.`;
-  if (lastTest === null) return { ...fail(`The restore of ${name} was never tested`), fix: validate };
+  if (lastTest === null) return fail(`The restore of ${name} was never tested`, { fix: validate });
   const { at, reason, fix = validate, notCompared } = lastTest;
-  if (reason !== undefined) return { ...fail(`The restore test of ${name} failed: ${withoutFullStop(reason)}`), fix };
+  if (reason !== undefined) return fail(`The restore test of ${name} failed: ${withoutFullStop(reason)}`, { fix });
   return [
     grade(now - at, TEST_AGE, `The restore of ${name} was last tested ${formatAge(now - at)} ago`, validate),
     notCompared !== '' && warn(`The restore test of ${name} could not compare ${notCompared}`),
@@ -109,7 +107,7 @@ function testRestores({ name, now, lastTest }: SourceState): Findings {
 function testSize({ name, now, backups: [previous, newest], lastFilledAt }: SourceState): Findings {
   if (lastFilledAt !== null) {
     const text = `The newest backup of ${name} is empty or almost empty, unlike that of ${formatAge(now - lastFilledAt)} ago`;
-    return { ...fail(text), fix: `If data was lost, type \`restore ${name}\`.` };
+    return fail(text, { fix: `If data was lost, type \`restore ${name}\`.` });
   }
   if (previous === undefined || newest === undefined || newest.bytes * 2 > previous.bytes) return undefined;
   return warn(`The backup of ${name} has shrunk from ${formatBytes(previous.bytes)} to ${formatBytes(newest.bytes)}`);
@@ -183,10 +181,9 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     test: (source) => testAge(source, 'off-site copy', OFF_SITE_AGE),
     only: {
       name: OFF_SITE,
-      otherwise: {
-        ...warn('There is no off-site copy: if the backup host is lost, so are the backups'),
+      otherwise: warn('There is no off-site copy: if the backup host is lost, so are the backups', {
         fix: 'Set backup.offSite in platform.yaml.',
-      },
+      }),
     },
   },
   {
@@ -198,10 +195,9 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     test: testSheet,
     only: {
       name: OWN_STATE,
-      otherwise: {
-        ...warn('There is no recovery sheet, as KeyBuzz itself is not backed up'),
+      otherwise: warn('There is no recovery sheet, as KeyBuzz itself is not backed up', {
         fix: 'Keep its credentials outside the fleet: only backup.env opens the off-site copy.',
-      },
+      }),
     },
   },
 ];

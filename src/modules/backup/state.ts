@@ -113,8 +113,8 @@ export function readBackups(site: Site<'stores'>, modules: readonly Owner[], rep
         },
       };
     if (known.unreadable !== undefined) {
-      const unreadable = fail(`The backups of ${name} can't be read: ${known.unreadable}`);
-      return { name, hosts, problem: { ...unreadable, fix: DAMAGE_FIX } };
+      const unreadable = `The backups of ${name} can't be read: ${known.unreadable}`;
+      return { name, hosts, problem: fail(unreadable, { fix: DAMAGE_FIX }) };
     }
     return { name, hosts, problem: problem ?? fail(`Backups of ${name} are not set up`) };
   };

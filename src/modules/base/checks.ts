@@ -28,18 +28,18 @@ function expectSettings(actual: Settings, wanted: Settings): Findings {
 function describeWidened(widened: readonly { port: string; from: string }[]): Findings {
   return [...new Set(widened.map(({ from }) => from))].map((network) => {
     const ports = describePorts(widened.filter(({ from }) => from === network).map(({ port }) => port));
-    return {
-      ...fail(`A rule that KeyBuzz did not add opens the cluster's ${ports} to ${network}`),
+    return fail(`A rule that KeyBuzz did not add opens the cluster's ${ports} to ${network}`, {
       fix: 'Narrow that rule as docs/ports.md describes, but only after `deploy base` has added the rules for the nodes.',
-    };
+    });
   });
 }
 
 /** Our own rules that admit more than the inventory needs. They block no needed traffic, so the check only warns. */
 function describeOutdated(ports: readonly string[]): Findings {
   if (ports.length === 0) return [];
-  const found = warn(`Outdated rules admit too many hosts to ${describePorts(ports)}`);
-  return { ...found, fix: 'Type `deploy base` to replace them.' };
+  return warn(`Outdated rules admit too many hosts to ${describePorts(ports)}`, {
+    fix: 'Type `deploy base` to replace them.',
+  });
 }
 
 /** Adds what the digest says about security updates. */

@@ -98,10 +98,9 @@ const STATES: Readonly<Record<string, string>> = {
 function testQuorum({ host, label, facts: { wsrep_cluster_status: status } }: Node): Findings {
   if (status !== 'Disconnected') return status !== 'Primary' && fail(`${host.name} has no quorum (${status})`);
   // As after a write that it could not apply. Only a restart brings it back.
-  return {
-    ...cause(`${label} is running, but has dropped out of the cluster`),
+  return cause(`${label} is running, but has dropped out of the cluster`, {
     stopped: { service: 'MariaDB', host: host.name, isHung: true, hasLeft: true },
-  };
+  });
 }
 
 const MEMBERSHIP_CHECKS: Check<Cluster>[] = [

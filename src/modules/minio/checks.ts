@@ -29,10 +29,10 @@ const listViews = ({ views }: Cluster) =>
 const matchPeers = ({ servers }: Cluster, peers: readonly Peer[]) =>
   matchNodes(servers, peers, ({ host }, peer) => matchesHost(host, peer.host));
 
-const NOT_HEALED = {
-  ...fail('KeyBuzz has not healed MinIO since a node started or was away, so one more failure could lose objects'),
-  repair: { name: 'heal' },
-};
+const NOT_HEALED = fail(
+  'KeyBuzz has not healed MinIO since a node started or was away, so one more failure could lose objects',
+  { repair: { name: 'heal' } },
+);
 
 // MinIO, docs/metrics/healthcheck. It needs no login, so a node that rejects our password can still be live.
 const live = eachNode('servers', {

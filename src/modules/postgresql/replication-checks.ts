@@ -106,10 +106,9 @@ function testCommits({ host, facts }: Server, { ours, outsiders }: ReturnType<ty
 
 function testCommitMode({ known: { commit } }: Route): Findings {
   if (commit !== 'off' && commit !== 'local') return undefined;
-  return {
-    ...fail(`Applications have synchronous_commit ${commit}, so a failover can lose their commits`),
+  return fail(`Applications have synchronous_commit ${commit}, so a failover can lose their commits`, {
     fix: "Reset it: it may be set for the server, the applications' database or their user.",
-  };
+  });
 }
 
 export const REPLICATION_CHECKS: Check<Cluster>[] = [
@@ -161,7 +160,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       const { ours, outsiders, missing } = matchStreams(cluster, isStreaming);
       const streaming = [...new Set(toNames(ours))];
       const listed = `${streaming.join(', ') || 'none'} (${streaming.length}/${REPLICA_COUNT})`;
-      const tooFew = { ...fail(`Replicas streaming from ${primaryName}: ${listed}`), ...adviseOnDisconnected(cluster) };
+      const tooFew = fail(`Replicas streaming from ${primaryName}: ${listed}`, adviseOnDisconnected(cluster));
       return {
         findings: [
           listProblems(cluster),

@@ -57,7 +57,7 @@ export function testEtcdSpace(etcds: readonly Etcd[]): Finding | undefined {
   const repair = { name: 'compact-etcd' };
   if (etcds.some(isOutOfSpace)) return cause(`etcd is out of space and refuses writes${usage}`, { repair });
   const isClose = fullest !== undefined && fullest.size * 100 >= fullest.quota * QUOTA_PERCENT_WARN;
-  return isClose ? { ...warn(`etcd is running out of space${usage}`), repair } : undefined;
+  return isClose ? warn(`etcd is running out of space${usage}`, { repair }) : undefined;
 }
 
 function viewEtcd(etcd: Etcd, { servers, etcds }: Cluster): View {

@@ -21,7 +21,7 @@ function testAge(primary: Server, { routes }: Cluster): Findings {
   const { database, age } = primary.facts.oldest;
   const fix = adviseVacuum(primary);
   const old = `${Math.floor(age / 1e6)} million transactions old`;
-  if (age < XID_AGE.fail) return age >= XID_AGE.warn && { ...warn(`${database} needs a VACUUM: it is ${old}`), fix };
+  if (age < XID_AGE.fail) return age >= XID_AGE.warn && warn(`${database} needs a VACUUM: it is ${old}`, { fix });
   const danger = `${database} is close to transaction ID wraparound`;
   return routes.write.some(({ known }) => known.refusal?.startsWith(SQLSTATE.limitExceeded))
     ? cause(`PostgreSQL refuses writes: ${danger}`, { fix, isOutage: true })
@@ -35,7 +35,7 @@ function testConnections({ label, facts: { sessions } }: Server, isPrimary: bool
   if (used >= limit)
     return cause(`${label} has no free connection${holder}`, { fix, ...(isPrimary && { isOutage: true }) });
   const isClose = used * 100 >= limit * CONNECTIONS_PERCENT_WARN;
-  return isClose && { ...warn(`${label} uses ${used} of ${limit} connections${holder}`), fix };
+  return isClose && warn(`${label} uses ${used} of ${limit} connections${holder}`, { fix });
 }
 
 function testWrite({ facts }: Route, { host: { name }, facts: primary }: Server): Findings {

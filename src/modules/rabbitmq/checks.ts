@@ -45,7 +45,7 @@ function testMinority(servers: readonly Server[]): Findings {
     ({ label, problem, hostProblem }) =>
       problem?.stopped !== undefined || (hostProblem !== undefined && unreachable.includes(label)),
   );
-  return second && { ...fail('Too few nodes are left for a majority'), isOutage: true };
+  return second && fail('Too few nodes are left for a majority', { isOutage: true });
 }
 
 /**
@@ -62,10 +62,10 @@ function testLastingPartition(servers: readonly Server[]): Findings {
     .at(-1)?.label;
   if (host === undefined) return undefined;
   const fix = 'Restart RabbitMQ there. Queues and bindings that only this node knows are lost.';
-  return {
-    ...cause(`${host} has not rejoined after a network partition`, { fix }),
+  return cause(`${host} has not rejoined after a network partition`, {
+    fix,
     stopped: { service: 'RabbitMQ', host, isHung: true },
-  };
+  });
 }
 
 export const CHECKS: Check<Cluster>[] = [

@@ -1,6 +1,6 @@
 import { eachNodeIn, skipStopped, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable, testMounted } from '../shared/disk.ts';
-import { attempt, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { testWrites, type Cluster } from './cluster.ts';
 import { cannotSave } from './errors.ts';
@@ -34,7 +34,7 @@ function testBoth(
 /** A missing volume is the better explanation of an empty directory. */
 function testHasData({ host, facts: { empty }, disk }: Server): Findings {
   if (empty === undefined || disk.facts.unmounted !== undefined) return undefined;
-  return { ...fail(`${empty} has lost its data on ${host.name}`), isCause: true };
+  return cause(`${empty} has lost its data on ${host.name}`);
 }
 
 function testConnections({ label, known: { connected_clients: used = 0, maxclients = Infinity } }: Server): Findings {

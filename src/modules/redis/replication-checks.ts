@@ -47,10 +47,9 @@ function testSetting(
 function testGoodReplicas({ host, facts }: Server, ours: number): Findings {
   if (facts.min_slaves_good_slaves > 0)
     return ours === 0 && fail(`Only replicas outside the cluster keep up with ${host.name}`);
-  return {
-    ...fail(`${host.name} rejects all writes, because no replica keeps up`),
+  return fail(`${host.name} rejects all writes, because no replica keeps up`, {
     fix: 'Bring a replica back, or see "Only one node is left" in docs/incidents/redis.md.',
-  };
+  });
 }
 
 /** The sources are in redis.io, Redis replication. */

@@ -98,10 +98,10 @@ export type RestartReport = ReportOn<typeof LATER_RESTART>;
 /** Returns the check `current-settings`, for a module whose deploy never restarts a running node. */
 export function currentSettingsCheck(service: string, module: string): Check<{ restarts: RestartReport[] }> {
   const test = ({ label, facts }: RestartReport) =>
-    facts['restart-needed'] !== undefined && {
-      ...warn(`${service} on ${label} still runs with the files from before the last deploy`),
+    facts['restart-needed'] !== undefined &&
+    warn(`${service} on ${label} still runs with the files from before the last deploy`, {
       fix: `Type \`restart ${module}\`.`,
-    };
+    });
   return {
     id: 'current-settings',
     title: 'No node needs a restart',

@@ -59,7 +59,7 @@ function describeOpen(outsider: Host, open: ReadonlyMap<string, string[]>): Find
   return [...open].map(([list, names]) => {
     const ports = describePorts(list.split(','));
     const found = `${outsider.name} is outside the cluster, but can connect to ${ports} on ${listNames(names)}`;
-    return { ...warn(found), fix: FIX };
+    return warn(found, { fix: FIX });
   });
 }
 

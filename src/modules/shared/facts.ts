@@ -83,9 +83,9 @@ function findProgramProblem(program: string, { name }: Host, state: string | und
     case 'answers':
       return undefined;
     case 'stopped':
-      return { ...fail(`${program} is not running on ${name}`), stopped };
+      return fail(`${program} is not running on ${name}`, { stopped });
     case 'silent':
-      return { ...fail(`${program} on ${name} is not responding`), stopped: { ...stopped, isHung: true } };
+      return fail(`${program} on ${name} is not responding`, { stopped: { ...stopped, isHung: true } });
     case 'refuses':
       return fail(`${program} on ${name} refuses the health check`);
     case 'wrong-password':

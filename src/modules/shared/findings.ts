@@ -33,16 +33,15 @@ export interface Finding {
 /** Any number of findings. `false` and `undefined` are none, so that a test can be `tilt && fail('…')`. */
 export type Findings = Finding | false | undefined | readonly Findings[];
 
-export const fail = (text: string): Finding => ({ answer: 'fail', text });
-export const warn = (text: string): Finding => ({ answer: 'warn', text });
+/** What a finding may have in addition to its status and its text. */
+type Details = Omit<Finding, 'answer' | 'text'>;
+
+export const fail = (text: string, details?: Details): Finding => ({ answer: 'fail', text, ...details });
+export const warn = (text: string, details?: Details): Finding => ({ answer: 'warn', text, ...details });
 export const unknown = (text: string): Finding => ({ answer: 'unknown', text });
 
 /** A failure that explains the module's other ones. */
-export const cause = (text: string, more: Pick<Finding, 'fix' | 'repair' | 'isOutage'> = {}): Finding => ({
-  ...fail(text),
-  isCause: true,
-  ...more,
-});
+export const cause = (text: string, details?: Details): Finding => fail(text, { isCause: true, ...details });
 
 /** Thrown on reading a fact that its host did not report. */
 export class MissingFact extends Error {

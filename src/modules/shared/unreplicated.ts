@@ -35,7 +35,7 @@ export interface Holdings {
 
 function toWarning({ kind, names, state, fix }: Objects): Finding {
   const shown = names.length > NAMED_MAX ? `${names.slice(0, 3).join(', ')} and many more` : listNames(names);
-  return { ...warn(state(`the ${kind}${names.length > 1 ? 's' : ''} ${shown}`)), fix };
+  return warn(state(`the ${kind}${names.length > 1 ? 's' : ''} ${shown}`), { fix });
 }
 
 function listForPlan({ kind, names, effect }: Objects): Omit<Unreplicated, 'host'>[] {
@@ -59,7 +59,7 @@ export function assessHoldings(all: readonly Holdings[], fixIfIncomplete: string
       ...(isComplete ? [] : [{ name: 'any data that could not be listed', text: doubt }]),
     ];
     return {
-      findings: problem ?? [found.map(toWarning), !isComplete && { ...warn(doubt), fix: fixIfIncomplete }],
+      findings: problem ?? [found.map(toWarning), !isComplete && warn(doubt, { fix: fixIfIncomplete })],
       unreplicated: listed.map((one) => ({ host: host.name, ...one })),
     };
   });

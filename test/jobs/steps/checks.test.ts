@@ -20,7 +20,7 @@ describe('checks that must pass', () => {
 
   it('give a reason once, although several of them found it', () => {
     const failed = (id: string, ...texts: string[]) =>
-      toCheckResult({ id, title: id }, { value: '', findings: texts.map(fail) });
+      toCheckResult({ id, title: id }, { value: '', findings: texts.map((text) => fail(text)) });
     const failing = [
       failed('running', 'Redis is not running on redis-01'),
       failed('replicas', 'Redis is not running on redis-01', 'redis-02 is 12 MB behind'),
