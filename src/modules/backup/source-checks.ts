@@ -1,6 +1,6 @@
 import { formatAge, formatBytes, withoutFullStop } from '../../core/text.ts';
 import type { CheckSpec } from '../contract/checks.ts';
-import { fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { fail, grade, unknown, warn, type Finding, type Findings, type Limits } from '../shared/findings.ts';
 import { OFF_SITE, OWN_STATE } from './sources.ts';
 import { DAMAGE_FIX, type SourceState } from './state.ts';
 
@@ -12,13 +12,6 @@ const STREAM_LAG = { warn: 60, fail: 300 };
 const OFF_SITE_AGE = { warn: 3 * 3600, fail: 26 * 3600 };
 const SHEET_AGE = { warn: 180 * DAY, fail: Infinity };
 const SLOT_SHARE = { warn: 0.5, fail: 0.8 };
-
-type Limits = Record<'warn' | 'fail', number>;
-
-function grade(value: number, limits: Limits, text: string, fix?: string): Finding | false {
-  if (value < limits.warn) return false;
-  return { ...(value < limits.fail ? warn(text) : fail(text)), ...(fix !== undefined && { fix }) };
-}
 
 /** `what` is such as `backup of redis`. */
 function testAge(source: SourceState, what: string, limits: Limits): Findings {
@@ -33,7 +26,7 @@ function testAge(source: SourceState, what: string, limits: Limits): Findings {
   const old = `The newest ${what} is ${formatAge(age)} old${failure}`;
   // The age of a weekly backup would only alert a week after its failure.
   if (failure !== '' && intervalSeconds > DAY) return fail(`The last ${what} failed${failure}`, { fix });
-  return grade(age, limits, old, fix) || (failure !== '' && warn(`The last ${what} failed${failure}`, { fix }));
+  return grade(age, limits, old, { fix }) || (failure !== '' && warn(`The last ${what} failed${failure}`, { fix }));
 }
 
 function testSchedule(source: SourceState): Findings {
@@ -53,12 +46,9 @@ function testSheet({ now, confirmedAt = null }: SourceState): Findings {
     return fail('Nobody has confirmed the current recovery sheet', { fix });
   }
   const age = now - confirmedAt;
-  return grade(
-    age,
-    SHEET_AGE,
-    `The recovery sheet was last confirmed ${formatAge(age)} ago`,
-    `As root on the orchestrator, ${confirm}.`,
-  );
+  return grade(age, SHEET_AGE, `The recovery sheet was last confirmed ${formatAge(age)} ago`, {
+    fix: `As root on the orchestrator, ${confirm}.`,
+  });
 }
 
 function testStream({ name, now, log, stream }: SourceState): Findings {
@@ -99,7 +89,7 @@ function testRestores({ name, now, lastTest }: SourceState): Findings {
   const { at, reason, fix = validate, notCompared } = lastTest;
   if (reason !== undefined) return fail(`The restore test of ${name} failed: ${withoutFullStop(reason)}`, { fix });
   return [
-    grade(now - at, TEST_AGE, `The restore of ${name} was last tested ${formatAge(now - at)} ago`, validate),
+    grade(now - at, TEST_AGE, `The restore of ${name} was last tested ${formatAge(now - at)} ago`, { fix: validate }),
     notCompared !== '' && warn(`The restore test of ${name} could not compare ${notCompared}`),
   ];
 }

@@ -9,7 +9,16 @@ import {
   type Check,
 } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { compareVersions, attempt, cause, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import {
+  attempt,
+  cause,
+  compareVersions,
+  fail,
+  grade,
+  warn,
+  type Assessment,
+  type Findings,
+} from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { API, type Cluster, type Node, type Workload } from './cluster.ts';
 import { INGRESS_NAMESPACE, PROBE_NAMESPACE, SYSTEM_NAMESPACE } from './constants.ts';
@@ -329,7 +338,7 @@ const room: Check<Cluster> = {
         const fix = 'Compact and defragment etcd on each master, then run `etcdctl alarm disarm`.';
         return cause(`etcd is out of space and refuses writes: ${usage}`, { isOutage: true, fix });
       }
-      return percent >= ETCD_PERCENT.fail ? fail(usage) : percent >= ETCD_PERCENT.warn && warn(usage);
+      return grade(percent, ETCD_PERCENT, usage);
     });
     return { ...disks, findings: [disks.findings, databases.findings] };
   },

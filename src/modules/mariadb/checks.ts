@@ -1,7 +1,7 @@
 import { matchesHost } from '../../inventory/index.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { diskCheck, testOutage } from '../shared/disk.ts';
-import { attempt, cause, fail, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, grade, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Node } from './cluster.ts';
@@ -194,8 +194,7 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
 ];
 
 /** Share of time in which flow control paused the writes, percent; it should be close to 0. */
-const PAUSED_PERCENT_WARN = 10;
-const PAUSED_PERCENT_MAX = 20;
+const PAUSED_PERCENT = { warn: 10, fail: 20 };
 
 /** Queue length that shows a slow node or network, when reached at both ends of half a second. */
 const QUEUE_WARN = 2;
@@ -218,16 +217,13 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
     id: 'flow-control',
     title: 'No node slows down the cluster',
     failure: 'A node slows down the MariaDB cluster',
-    criterion: `flow control pauses less than ${PAUSED_PERCENT_WARN}% of the time (fails from ${PAUSED_PERCENT_MAX}%)`,
+    criterion: `flow control pauses less than ${PAUSED_PERCENT.warn}% of the time (fails from ${PAUSED_PERCENT.fail}%)`,
     gates: ['failover'],
     assess({ nodes, disks }) {
       const { findings, values } = measureEach(
         nodes,
         (facts) => facts['paused-percent'],
-        (percent, host) => {
-          const paused = `Flow control paused ${host} for ${percent}% of the time`;
-          return percent >= PAUSED_PERCENT_MAX ? fail(paused) : percent >= PAUSED_PERCENT_WARN && warn(paused);
-        },
+        (percent, host) => grade(percent, PAUSED_PERCENT, `Flow control paused ${host} for ${percent}% of the time`),
       );
       const value = `${Math.max(0, ...values)}%`;
       return {

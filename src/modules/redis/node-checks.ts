@@ -1,6 +1,6 @@
 import { eachNodeIn, skipStopped, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable, testMounted } from '../shared/disk.ts';
-import { attempt, cause, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, grade, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { testWrites, type Cluster } from './cluster.ts';
 import { cannotSave } from './errors.ts';
@@ -10,8 +10,7 @@ import { hasSaved } from './primary.ts';
 const eachNode = eachNodeIn<Cluster>();
 
 /** Used share of Redis' memory limit (of the host's memory if there is none) from which `memory` warns, and fails. */
-const MEMORY_SHARE_WARN = 0.85;
-const MEMORY_SHARE_MAX = 0.95;
+const MEMORY_SHARE = { warn: 0.85, fail: 0.95 };
 
 /** Used share of `maxclients` from which `memory` warns. */
 const CONNECTION_SHARE_WARN = 0.8;
@@ -93,8 +92,8 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     title: 'Enough memory and connections',
     failure: 'Redis is low on memory',
     criterion:
-      `less than ${formatPercent(MEMORY_SHARE_WARN)} of maxmemory is used, or of the host's memory without that limit ` +
-      `(fails at ${formatPercent(MEMORY_SHARE_MAX)}), and less than ${formatPercent(CONNECTION_SHARE_WARN)} of maxclients`,
+      `less than ${formatPercent(MEMORY_SHARE.warn)} of maxmemory is used, or of the host's memory without that limit ` +
+      `(fails at ${formatPercent(MEMORY_SHARE.fail)}), and less than ${formatPercent(CONNECTION_SHARE_WARN)} of maxclients`,
     isCause: true,
     assess(cluster) {
       const { running } = cluster;
@@ -102,8 +101,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       const { findings } = testEach(running, ({ label, facts }) => {
         const share = facts.used_memory / (facts.maxmemory || facts.total_system_memory);
         highest = Math.max(highest, share);
-        const usage = `${label} uses ${formatPercent(share)} of its memory`;
-        return share >= MEMORY_SHARE_MAX ? fail(usage) : share >= MEMORY_SHARE_WARN && warn(usage);
+        return grade(share, MEMORY_SHARE, `${label} uses ${formatPercent(share)} of its memory`);
       });
       const value = formatPercent(highest);
       return {

@@ -2,7 +2,7 @@ import { count } from '../../core/text.ts';
 import type { Refusal } from '../contract/module.ts';
 import { listHosts, testEach, type Check } from './checks.ts';
 import { flag, text, wholeNumber, type ReportOn } from './facts.ts';
-import { cause, fail, warn, type Finding, type Findings } from './findings.ts';
+import { cause, grade, warn, type Finding, type Findings } from './findings.ts';
 
 /** What `report_forecast` reports: the file system that will be full first. */
 export const forecast = text
@@ -80,8 +80,6 @@ export function refuseUnwritable(disks: readonly DiskReport[]): Refusal | undefi
 
 /** The check `disk` of a service. `percent` is from where it warns and fails; both limits are our own judgement. */
 export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Check<{ disks: DiskReport[] }> {
-  const testShare = (used: number, usage: string) =>
-    used >= percent.fail ? fail(usage) : used >= percent.warn && warn(usage);
   const testSpace = (disk: DiskReport): Findings => {
     const { label, facts } = disk;
     const unwritable = findUnwritable(disk);
@@ -90,8 +88,8 @@ export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Ch
     const usage = `The disk of ${label} is ${facts.used}% full${describeDaysLeft(days)}`;
     const inodes = facts['inodes-used'];
     return [
-      testShare(facts.used, usage) || (days < DAYS_LEFT_WARN && warn(usage)),
-      testShare(inodes, `The disk of ${label} uses ${inodes}% of its inodes`),
+      grade(facts.used, percent, usage) || (days < DAYS_LEFT_WARN && warn(usage)),
+      grade(inodes, percent, `The disk of ${label} uses ${inodes}% of its inodes`),
     ];
   };
   return {

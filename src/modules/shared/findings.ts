@@ -43,6 +43,17 @@ export const unknown = (text: string): Finding => ({ answer: 'unknown', text });
 /** A failure that explains the module's other ones. */
 export const cause = (text: string, details?: Details): Finding => fail(text, { isCause: true, ...details });
 
+/** The values from which a check warns, and from which it fails. */
+export interface Limits {
+  warn: number;
+  fail: number;
+}
+
+/** Returns a failure or a warning with this text if the value has reached that limit. */
+export function grade(value: number, limits: Limits, text: string, details?: Details): Finding | false {
+  return value >= limits.fail ? fail(text, details) : value >= limits.warn && warn(text, details);
+}
+
 /** Thrown on reading a fact that its host did not report. */
 export class MissingFact extends Error {
   readonly finding: Finding;
