@@ -4,6 +4,7 @@ import {
   eachNodeIn,
   listHosts,
   matchNodes,
+  measureEach,
   testEach,
   testPeers,
   type Check,
@@ -271,12 +272,8 @@ const snapshots: Check<Cluster> = {
   assess({ masters, etcds, isKubeadm }) {
     if (isKubeadm) return notApplicable('kubeadm takes no snapshots');
     if (etcds.length === 0) return notApplicable(NO_ETCD);
-    const ages: number[] = [];
-    const { findings } = testEach(masters, ({ facts }) => {
-      ages.push(facts['snapshot.hours']);
-      return [];
-    });
-    const hours = Math.min(...ages);
+    const { findings, measured } = measureEach(masters, ({ facts }) => facts['snapshot.hours']);
+    const hours = Math.min(...measured);
     if (!Number.isFinite(hours)) {
       const none = warn('No master has an etcd snapshot: run k3s etcd-snapshot save');
       return { findings: findings.length > 0 ? findings : none, value: 'none' };
@@ -297,11 +294,8 @@ const versions: Check<Cluster> = {
   criterion: 'all nodes run the same version; if it is not the pinned one, or only patch releases differ, a warning',
   assess(cluster) {
     const { pinnedVersion, isForeign } = cluster;
-    const running = new Set<string>();
-    const { findings } = testEach(cluster.apis, ({ facts }) => {
-      for (const { version } of matchHosts(cluster, facts.nodes).ours) running.add(version);
-      return [];
-    });
+    const { findings, measured } = measureEach(cluster.apis, ({ facts }) => matchHosts(cluster, facts.nodes).ours);
+    const running = new Set(measured.flat().map(({ version }) => version));
     const value = [...running].sort().join(',') || 'unknown';
     const isUnpinned = running.size === 1 && !running.has(pinnedVersion) && !isForeign;
     return {

@@ -1,8 +1,9 @@
 import { matchesHost } from '../../inventory/index.ts';
-import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, matchNodes, measureEach, testEach, type Check } from '../shared/checks.ts';
 import { diskCheck, testOutage } from '../shared/disk.ts';
-import { attempt, cause, fail, grade, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, grade, warn, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
+import { tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Node } from './cluster.ts';
 import { isInSync } from './outage.ts';
@@ -28,29 +29,10 @@ function expectValues({ host, facts }: Node, ...expected: (readonly [name: FactN
 
 /** Expects the same value from all nodes that respond. */
 function expectEqual(nodes: readonly Node[], name: FactName, onDifference = fail): Findings {
-  const hostsByValue = new Map<string, string[]>();
-  const { findings } = testEach(nodes, ({ host, facts }) => {
-    const value = String(facts[name]);
-    hostsByValue.set(value, [...(hostsByValue.get(value) ?? []), host.name]);
-    return [];
-  });
+  const { findings } = measureEach(nodes, ({ facts }) => facts[name]);
+  const hostsByValue = tally(nodes, ({ known }) => known[name]?.toString());
   const values = [...hostsByValue].map(([value, hosts]) => `${value} on ${hosts.join(' and ')}`);
   return [findings, values.length > 1 && onDifference(`${name} differs: ${values.join(', ')}`)];
-}
-
-/** Measures each node that responds, and tests the result. */
-function measureEach(
-  nodes: readonly Node[],
-  measure: (facts: Node['facts']) => number,
-  test: (value: number, host: string) => Findings,
-): { findings: Finding[]; values: number[] } {
-  const values: number[] = [];
-  const { findings } = testEach(nodes, ({ host, facts }) => {
-    const value = measure(facts);
-    values.push(value);
-    return test(value, host.name);
-  });
-  return { findings, values };
 }
 
 const round = (value: number): number => Math.round(value * 100) / 100;
@@ -120,16 +102,15 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     criterion: 'each node lists all three nodes; an arbitrator does not count',
     gates: ['failover'],
     assess({ nodes, networks }) {
-      const outsiders: string[] = [];
-      const { findings, value } = testEach(nodes, (node) => {
-        const peers = comparePeers(node, nodes);
-        outsiders.push(...peers.outsiders);
-        return peers.missing.length > 0 && fail(`${node.host.name} is not connected to ${peers.missing.join(', ')}`);
-      });
+      const { findings, value, measured } = measureEach(
+        nodes,
+        (node) => comparePeers(node, nodes),
+        ({ missing }, { host }) => missing.length > 0 && fail(`${host.name} is not connected to ${missing.join(', ')}`),
+      );
       return {
         findings: [findings, testNetwork(networks)],
         value,
-        outsiders,
+        outsiders: measured.flatMap(({ outsiders }) => outsiders),
         passText: `All ${SERVER_COUNT} nodes are connected`,
       };
     },
@@ -206,7 +187,7 @@ const COVER_SECONDS = 1200;
 const CONFLICT_PERCENT_WARN = 1;
 
 /** Seconds of writes that gcache holds at the average rate since MariaDB's start. */
-function measureCover(facts: Node['facts']): number {
+function measureCover({ facts }: Node): number {
   const written = facts.wsrep_replicated_bytes + facts.wsrep_received_bytes;
   return Math.floor((facts['gcache-bytes'] * Math.max(1, facts.uptime)) / Math.max(1, written));
 }
@@ -220,12 +201,13 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
     criterion: `flow control pauses less than ${PAUSED_PERCENT.warn}% of the time (fails from ${PAUSED_PERCENT.fail}%)`,
     gates: ['failover'],
     assess({ nodes, disks }) {
-      const { findings, values } = measureEach(
+      const { findings, measured } = measureEach(
         nodes,
-        (facts) => facts['paused-percent'],
-        (percent, host) => grade(percent, PAUSED_PERCENT, `Flow control paused ${host} for ${percent}% of the time`),
+        ({ facts }) => facts['paused-percent'],
+        (percent, { host }) =>
+          grade(percent, PAUSED_PERCENT, `Flow control paused ${host.name} for ${percent}% of the time`),
       );
-      const value = `${Math.max(0, ...values)}%`;
+      const value = `${Math.max(0, ...measured)}%`;
       return {
         findings: [findings, nodes.map((node) => testStalled(node, disks))],
         value,
@@ -240,12 +222,12 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'A MariaDB node has a long replication queue',
     criterion: `fewer than ${QUEUE_WARN} writes stay queued on a node for half a second; otherwise a warning`,
     assess({ nodes }) {
-      const { findings, values } = measureEach(
+      const { findings, measured } = measureEach(
         nodes,
-        (facts) => facts.queue,
-        (length, host) => length >= QUEUE_WARN && warn(`${length} writes are queued on ${host}`),
+        ({ facts }) => facts.queue,
+        (length, { host }) => length >= QUEUE_WARN && warn(`${length} writes are queued on ${host.name}`),
       );
-      const value = String(Math.max(0, ...values));
+      const value = String(Math.max(0, ...measured));
       return { findings, value, passText: `Longest replication queue: ${value}` };
     },
   },
@@ -278,14 +260,14 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'A MariaDB node would need a full copy to rejoin',
     criterion: `gcache holds ${COVER_SECONDS / 60} min of writes at the average rate; otherwise a warning`,
     assess({ nodes }) {
-      const { findings, values } = measureEach(
+      const { findings, measured } = measureEach(
         nodes,
         measureCover,
-        (seconds, host) =>
+        (seconds, { host }) =>
           seconds < COVER_SECONDS &&
-          warn(`gcache on ${host} holds ${seconds} s of writes, less than ${COVER_SECONDS} s`),
+          warn(`gcache on ${host.name} holds ${seconds} s of writes, less than ${COVER_SECONDS} s`),
       );
-      const value = values.length > 0 ? `${Math.floor(Math.min(...values) / 3600)}h` : 'unknown';
+      const value = measured.length > 0 ? `${Math.floor(Math.min(...measured) / 3600)}h` : 'unknown';
       return { findings, value, passText: `Every gcache holds at least ${COVER_SECONDS / 60} min of writes` };
     },
   },
@@ -295,13 +277,13 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'MariaDB has many write conflicts',
     criterion: `less than ${CONFLICT_PERCENT_WARN}% of each node's writes failed certification; otherwise a warning`,
     assess({ nodes }) {
-      const { findings, values } = measureEach(
+      const { findings, measured } = measureEach(
         nodes,
-        (facts) => (facts.wsrep_local_cert_failures * 100) / Math.max(1, facts.wsrep_replicated),
-        (percent, host) =>
-          percent >= CONFLICT_PERCENT_WARN && warn(`${round(percent)}% of the writes on ${host} had conflicts`),
+        ({ facts }) => (facts.wsrep_local_cert_failures * 100) / Math.max(1, facts.wsrep_replicated),
+        (percent, { host }) =>
+          percent >= CONFLICT_PERCENT_WARN && warn(`${round(percent)}% of the writes on ${host.name} had conflicts`),
       );
-      const value = `${round(Math.max(0, ...values))}%`;
+      const value = `${round(Math.max(0, ...measured))}%`;
       return { findings, value, passText: `At most ${value} of the writes on a node had conflicts` };
     },
   },

@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, listHosts, testEach, testPeers, type Check } from '../shared/checks.ts';
+import { eachNodeIn, listHosts, measureEach, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { testMounted } from '../shared/disk.ts';
 import { cause, fail, SEVERITY, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -167,11 +167,8 @@ export const CHECKS: Check<Cluster>[] = [
     criterion: 'runtime_checksums_values of servers, users and query rules are the same on both proxies',
     gates: ['failover'],
     assess({ admins }) {
-      const rows: { name: string; checksum: string }[] = [];
-      const { findings } = testEach(admins, ({ facts }) => {
-        rows.push(...facts.checksums);
-        return [];
-      });
+      const { findings, measured } = measureEach(admins, ({ facts }) => facts.checksums);
+      const rows = measured.flat();
       const different = rows.filter((row) =>
         rows.some(({ name, checksum }) => name === row.name && checksum !== row.checksum),
       );

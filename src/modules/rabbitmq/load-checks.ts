@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { testEach, type Check } from '../shared/checks.ts';
+import { measureEach, testEach, type Check } from '../shared/checks.ts';
 import { cause, warn, type Findings } from '../shared/findings.ts';
 import type { Cluster, Server } from './cluster.ts';
 
@@ -57,10 +57,9 @@ export const BACKLOG_CHECK: Check<Cluster> = {
   criterion: `no queue has ${UNCONSUMED_WARN} messages without a consumer, and there is no dead letter; else a warning`,
   isBeyondDeploy: true,
   assess({ servers }) {
-    const reports: Server['facts']['queues.backlog'][] = [];
-    const { findings } = testEach(servers, ({ facts }) => void reports.push(facts['queues.backlog']));
+    const { findings, measured } = measureEach(servers, ({ facts }) => facts['queues.backlog']);
     // Each node counts at another moment, so one speaks for all.
-    const { unconsumed = [], dead = [], uncounted = 0 } = reports[0] ?? {};
+    const { unconsumed = [], dead = [], uncounted = 0 } = measured[0] ?? {};
     const warnings = [
       ...unconsumed
         .filter(({ messages }) => messages >= UNCONSUMED_WARN)

@@ -1,4 +1,4 @@
-import { eachNodeIn, skipStopped, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, measureEach, skipStopped, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable, testMounted } from '../shared/disk.ts';
 import { attempt, cause, fail, grade, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
@@ -97,13 +97,12 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     isCause: true,
     assess(cluster) {
       const { running } = cluster;
-      let highest = 0;
-      const { findings } = testEach(running, ({ label, facts }) => {
-        const share = facts.used_memory / (facts.maxmemory || facts.total_system_memory);
-        highest = Math.max(highest, share);
-        return grade(share, MEMORY_SHARE, `${label} uses ${formatPercent(share)} of its memory`);
-      });
-      const value = formatPercent(highest);
+      const { findings, measured } = measureEach(
+        running,
+        ({ facts }) => facts.used_memory / (facts.maxmemory || facts.total_system_memory),
+        (share, { label }) => grade(share, MEMORY_SHARE, `${label} uses ${formatPercent(share)} of its memory`),
+      );
+      const value = formatPercent(Math.max(0, ...measured));
       return {
         findings: [testWrites(cluster, 'memory'), findings, running.map(testConnections)],
         value,

@@ -44,6 +44,24 @@ export function testPeers<One extends Report<unknown>>(
   };
 }
 
+/**
+ * Like `testEach`, for a check that also compares or sums up what the hosts report. `measured` has the result of `measure` for
+ * each host that has no problem and has reported the facts. `test` judges one such result.
+ */
+export function measureEach<One extends Report<unknown>, Value>(
+  reports: readonly One[],
+  measure: (report: One) => Value,
+  test?: (value: Value, report: One) => Findings,
+): { findings: Finding[]; value: Count; measured: Value[] } {
+  const measured: Value[] = [];
+  const tested = testEach(reports, (report) => {
+    const value = measure(report);
+    measured.push(value);
+    return test?.(value, report);
+  });
+  return { ...tested, measured };
+}
+
 /** The fields of a state that are lists of reports. */
 type Lists<State> = { [Key in keyof State as State[Key] extends readonly Report<unknown>[] ? Key : never]: State[Key] };
 
