@@ -1,5 +1,5 @@
 import { matchesHost } from '../../inventory/index.ts';
-import { eachNodeIn, matchNodes, measureEach, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, matchNodes, measureEach, testEach, withTest, type Check } from '../shared/checks.ts';
 import { diskCheck, testOutage } from '../shared/disk.ts';
 import { attempt, cause, fail, grade, warn, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
@@ -13,8 +13,6 @@ import { CONNECTIONS_CHECK, testStalled, testWritable, WRITABLE } from './write-
 
 // The criteria follow mariadb.com/kb, "Galera Cluster Status Variables" and "Galera Cluster System Variables".
 // The limits are our own choice: see README.md.
-
-const DISK_CHECK = diskCheck('MariaDB');
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -307,12 +305,5 @@ export const CHECKS: Check<Cluster>[] = [
   }),
   ...STARTUP_CHECKS.map(beyondDeploy),
   // A node with a full disk drops out at the next write that needs space, so no other may leave.
-  {
-    ...DISK_CHECK,
-    gates: ['failover'],
-    assess(cluster) {
-      const assessment = DISK_CHECK.assess(cluster);
-      return { ...assessment, findings: [testOutage(cluster.disks), assessment.findings] };
-    },
-  },
+  { ...withTest(diskCheck('MariaDB'), ({ disks }) => testOutage(disks)), gates: ['failover'] },
 ];

@@ -1,8 +1,8 @@
 import { listNames } from '../../core/text.ts';
-import type { Check } from '../shared/checks.ts';
+import { withTest, type Check } from '../shared/checks.ts';
 import { attempt, cause, fail, unknown, type Findings } from '../shared/findings.ts';
 import { onePrimaryCheck } from '../shared/primary.ts';
-import type { Cluster, Server } from './cluster.ts';
+import { onPrimary, type Cluster, type Server } from './cluster.ts';
 import { DAMAGE_CHECK } from './damage-check.ts';
 import { PROXY_CHECKS } from './proxy-checks.ts';
 import { REPLICATED_CHECK } from './replicated-check.ts';
@@ -37,14 +37,7 @@ function testVectors({ host: { name }, facts, known }: Server): Findings {
 /** The module's checks, in the order of their results. README.md explains the limits and our own measurements. */
 export const CHECKS: Check<Cluster>[] = [
   // postgresql.org/docs, Recovery Information Functions: pg_is_in_recovery
-  {
-    ...ONE_PRIMARY,
-    isBeyondDeploy: true,
-    assess(cluster) {
-      const assessment = ONE_PRIMARY.assess(cluster);
-      return { ...assessment, findings: [testRestore(cluster), assessment.findings] };
-    },
-  },
+  withTest(ONE_PRIMARY, testRestore),
   ...REPLICATION_CHECKS,
   REPLICATED_CHECK,
   ...STORE_CHECKS,
@@ -78,10 +71,9 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'WAL archiving is failing, which fills the disk',
     criterion: "the primary's archive_command, if it has one, succeeded the last time; our backups don't use it",
     isBeyondDeploy: true,
-    assess({ primary, primaryName, missingPrimary }) {
-      if (primary === undefined) return { findings: missingPrimary, value: '-' };
-      const { archive } = primary.facts;
-      return { findings: archive === 'failing' && fail(`WAL archiving is failing on ${primaryName}`), value: archive };
-    },
+    assess: onPrimary(({ host, facts: { archive } }) => ({
+      findings: archive === 'failing' && fail(`WAL archiving is failing on ${host.name}`),
+      value: archive,
+    })),
   },
 ];

@@ -4,6 +4,7 @@ import { matchesHost, type Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import type { Assessment } from '../shared/findings.ts';
 import { NETWORK, type NetworkReport } from '../shared/network.ts';
 import { findPrimary, type Replicated } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
@@ -217,4 +218,10 @@ export function patroniName({ patronis }: Cluster, host: Host): string {
 /** The one of these reports that is about this host. */
 export function reportOn<One extends { host: Host }>(reports: readonly One[], name: string): One | undefined {
   return reports.find(({ host }) => host.name === name);
+}
+
+/** Returns the function `assess` of a check that needs the primary. Without a single primary, the check says why there is none. */
+export function onPrimary(assess: (primary: Server, cluster: Cluster) => Assessment) {
+  return (cluster: Cluster): Assessment =>
+    cluster.primary === undefined ? { findings: cluster.missingPrimary, value: '-' } : assess(cluster.primary, cluster);
 }

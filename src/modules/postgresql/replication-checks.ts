@@ -3,7 +3,16 @@ import { findUnwritable } from '../shared/disk.ts';
 import { attempt, cause, fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { patroniName, reportOn, type Cluster, type Patroni, type Route, type Server, type Stream } from './cluster.ts';
+import {
+  onPrimary,
+  patroniName,
+  reportOn,
+  type Cluster,
+  type Patroni,
+  type Route,
+  type Server,
+  type Stream,
+} from './cluster.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -237,8 +246,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     criterion: 'no replica has a full or read-only disk, or the tag nofailover (a warning if only one has it)',
     gates: ['failover'],
     isBeyondDeploy: true,
-    assess({ patronis, disks, primary, missingPrimary }) {
-      if (primary === undefined) return { findings: missingPrimary, value: '-' };
+    assess: onPrimary((primary, { patronis, disks }) => {
       const replicas = patronis.filter(({ host }) => host !== primary.host);
       // It may go on streaming for a while, but would crash as the primary.
       const unwritable = disks.filter(({ host }) => host !== primary.host).map(findUnwritable);
@@ -253,7 +261,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
         value: { ok: REPLICA_COUNT - barred.length, of: REPLICA_COUNT },
         passText: 'No replica has the tag nofailover',
       };
-    },
+    }),
   },
 
   // Patroni REST API: pause and scheduled_switchover of GET /cluster, pending_restart of GET /patroni

@@ -2,7 +2,7 @@ import { formatBytes } from '../../core/text.ts';
 import type { Check } from '../shared/checks.ts';
 import { diskCheck, testOutage } from '../shared/disk.ts';
 import { attempt, warn, type Finding } from '../shared/findings.ts';
-import { patroniName, type Cluster } from './cluster.ts';
+import { onPrimary, patroniName, type Cluster } from './cluster.ts';
 
 /** An inactive slot may hold less WAL than this, in bytes and in percent of the disk. */
 const SLOT_MAX = { bytes: 1024 ** 3, percent: 10 };
@@ -55,9 +55,7 @@ export const SPACE_CHECKS: Check<Cluster>[] = [
     failure: 'An inactive replication slot is filling the disk',
     criterion: `an inactive slot that holds 1 GB of WAL, or ${SLOT_MAX.percent}% of the primary's disk, is a warning`,
     isBeyondDeploy: true,
-    assess(cluster) {
-      const { primary, missingPrimary } = cluster;
-      if (primary === undefined) return { findings: missingPrimary, value: '-' };
+    assess: onPrimary((primary, cluster) => {
       const slots = primary.facts['idle-slots'];
       return {
         findings: listLargeSlots(cluster).map((slot) => ({
@@ -67,7 +65,7 @@ export const SPACE_CHECKS: Check<Cluster>[] = [
         value: String(slots.length),
         passText: slots[0] === undefined ? 'No slot is inactive' : `Slot ${describeSlot(slots[0])}`,
       };
-    },
+    }),
   },
 
   // A full disk stops PostgreSQL and Patroni's store.

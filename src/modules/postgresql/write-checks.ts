@@ -1,7 +1,7 @@
 import type { Check } from '../shared/checks.ts';
 import { quote } from '../shared/facts.ts';
 import { attempt, cause, unknown, warn, type Findings } from '../shared/findings.ts';
-import type { Cluster, Route, Server } from './cluster.ts';
+import { onPrimary, type Cluster, type Route, type Server } from './cluster.ts';
 import { FREE_CONNECTIONS, SQLSTATE } from './errors.ts';
 import { isAwaited } from './replication-checks.ts';
 
@@ -62,11 +62,10 @@ export const WRITE_CHECKS: Check<Cluster>[] = [
     failure: 'PostgreSQL is close to transaction ID wraparound',
     criterion: 'the oldest transaction ID is less than 500 million transactions old (fails at 1.5 billion)',
     isBeyondDeploy: true,
-    assess(cluster) {
-      const { primary, missingPrimary } = cluster;
-      if (primary === undefined) return { findings: missingPrimary, value: '-' };
-      return { findings: testAge(primary, cluster), value: String(primary.facts.oldest.age) };
-    },
+    assess: onPrimary((primary, cluster) => ({
+      findings: testAge(primary, cluster),
+      value: String(primary.facts.oldest.age),
+    })),
   },
 
   // postgresql.org/docs, Connection Settings
@@ -95,11 +94,10 @@ export const WRITE_CHECKS: Check<Cluster>[] = [
     criterion:
       "the applications' user gets a transaction ID, is not read-only, and commits wait for no missing replica",
     isBeyondDeploy: true,
-    assess({ routes, primary, primaryName, missingPrimary }) {
-      if (primary === undefined) return { findings: missingPrimary, value: '-' };
+    assess: onPrimary((primary, { routes, primaryName }) => {
       const tried = routes.write.filter(({ problem, known }) => problem === undefined && known.recovery === false);
       if (tried.length === 0) return { findings: unknown("Can't test a write through any HAProxy"), value: '-' };
       return { findings: tried.map((route) => attempt(() => testWrite(route, primary))), value: primaryName };
-    },
+    }),
   },
 ];

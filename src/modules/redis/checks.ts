@@ -1,4 +1,4 @@
-import type { Check } from '../shared/checks.ts';
+import { withTest, type Check } from '../shared/checks.ts';
 import { onePrimaryCheck } from '../shared/primary.ts';
 import type { Cluster } from './cluster.ts';
 import { NODE_CHECKS } from './node-checks.ts';
@@ -12,14 +12,7 @@ const onePrimary = onePrimaryCheck('Redis', 'exactly one of the three Redis node
 /** The module's checks, in the order of their results. README.md explains the limits and our own measurements. */
 export const CHECKS: Check<Cluster>[] = [
   // redis.io, Redis replication: ROLE
-  {
-    ...onePrimary,
-    isBeyondDeploy: true,
-    assess(cluster) {
-      const assessment = onePrimary.assess(cluster);
-      return { ...assessment, findings: [testStopped(cluster), assessment.findings] };
-    },
-  },
+  withTest(onePrimary, testStopped),
   ...SENTINEL_CHECKS,
   ...REPLICATION_CHECKS,
   ...NODE_CHECKS,

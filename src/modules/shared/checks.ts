@@ -129,3 +129,14 @@ export function currentSettingsCheck(service: string, module: string): Check<{ r
     assess: ({ restarts }) => testEach(restarts, test),
   };
 }
+
+/** Returns the check with an additional test. Among equally severe findings, those of that test come first. */
+export function withTest<State>(check: Check<State>, test: (state: State) => Findings): Check<State> {
+  return {
+    ...check,
+    assess(state) {
+      const assessment = check.assess(state);
+      return { ...assessment, findings: [test(state), assessment.findings] };
+    },
+  };
+}

@@ -81,6 +81,7 @@ export function onePrimaryCheck(service: string, criterion: string): Check<Repli
     failure: `${service} does not have exactly one primary`,
     criterion,
     gates: ['failover', 'restart'],
+    isBeyondDeploy: true,
     assess({ primaries, primaryName, missingPrimary, unknownRoles }) {
       const isLost = missingPrimary.some(({ answer }) => answer === 'fail');
       return {
