@@ -1,4 +1,4 @@
-import { testEach, type Check } from '../shared/checks.ts';
+import { listProblems, listResponding, testEach, type Check } from '../shared/checks.ts';
 import {
   attempt,
   cause,
@@ -120,7 +120,7 @@ const configuration: Check<State> = {
         }),
       ),
     );
-    const responding = configurations.filter(({ problem }) => problem === undefined);
+    const responding = listResponding(configurations);
     const arePresent = wanted.flatMap(({ fact, keys }) =>
       keys.map((key) => responding.some(({ known }) => known[fact]?.includes(key))),
     );
@@ -164,14 +164,14 @@ function assessRequests(
     if (answer === 'none') return fail(`${request} is not responding`);
     return answer !== '200' && fail(`${request} returns ${answer}, not 200`);
   };
-  const reachable = requests.filter(({ problem }) => problem === undefined);
+  const reachable = listResponding(requests);
   const routes = entryPoints.flatMap((via) =>
     apps.map((app) => testEach(reachable, ({ facts }) => testAnswer(via, app, facts[toRequestKey(via, app)]))),
   );
   const working = routes.filter(({ findings }) => reachable.length > 0 && findings.length === 0);
   return {
     findings: [
-      requests.map(({ problem }) => problem),
+      listProblems(requests),
       routes.map(({ findings }) => findings),
       apps.map((app) => findOutage(state, entryPoints, app)),
     ],
@@ -207,7 +207,7 @@ const SYSTEM_APP = /^(?:kube-system|ingress-nginx|keybuzz-probe)\//;
 
 /** For a platform that has no apps of its own: the check doesn't apply, as long as the cluster has others. */
 function assessWithoutApps({ clusters, all }: State): Assessment {
-  const problems = clusters.flatMap(({ problem }) => problem ?? []).map(({ text }) => unknown(text));
+  const problems = listProblems(clusters).map(({ text }) => unknown(text));
   if (all?.some(({ name }) => !SYSTEM_APP.test(name)) === true) {
     return { findings: problems, value: '-', passText: 'Does not apply: platform.yaml pins no app' };
   }

@@ -3,6 +3,7 @@ import {
   currentSettingsCheck,
   eachNodeIn,
   listHosts,
+  listResponding,
   matchNodes,
   measureEach,
   testEach,
@@ -30,7 +31,7 @@ const matchHosts = ({ masters, workers }: Cluster, listed: readonly Node[]) =>
   matchNodes([...masters, ...workers], listed, ({ host }, { name }) => host.name === name);
 
 /** What is known from the masters whose API responds. */
-const listViews = ({ apis }: Cluster) => apis.filter(({ problem }) => problem === undefined).map(({ known }) => known);
+const listViews = ({ apis }: Cluster) => listResponding(apis).map(({ known }) => known);
 
 /** Each node as each of those masters lists it. */
 const listNodes = (cluster: Cluster): Node[] => listViews(cluster).flatMap((view) => view.nodes ?? []);

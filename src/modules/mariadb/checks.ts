@@ -1,5 +1,14 @@
 import { matchesHost } from '../../inventory/index.ts';
-import { eachNodeIn, matchNodes, measureEach, testEach, withTest, type Check } from '../shared/checks.ts';
+import {
+  eachNodeIn,
+  listHosts,
+  listResponding,
+  matchNodes,
+  measureEach,
+  testEach,
+  withTest,
+  type Check,
+} from '../shared/checks.ts';
 import { diskCheck, testOutage } from '../shared/disk.ts';
 import { attempt, cause, fail, grade, warn, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
@@ -61,9 +70,7 @@ function comparePeers(node: Node, nodes: readonly Node[]): { missing: string[]; 
       ? outsiders.length === 0 || identifyComponent(other) !== identifyComponent(node)
       : hasOurAddresses;
   // A node that is rejoining may not list itself yet.
-  const away = nodes
-    .filter((other) => other.host.name !== node.host.name && isAway(other))
-    .map(({ host }) => host.name);
+  const away = listHosts(nodes.filter((other) => other.host.name !== node.host.name && isAway(other)));
   return { missing: missing.filter((name) => away.includes(name)), outsiders: hasOurAddresses ? outsiders : [] };
 }
 
@@ -120,7 +127,7 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     criterion: 'wsrep_cluster_state_uuid and wsrep_cluster_conf_id are the same on all nodes',
     gates: ['failover', 'restart'],
     assess({ nodes }) {
-      const view = nodes.find(({ problem }) => problem === undefined)?.known.wsrep_cluster_conf_id ?? '-';
+      const view = listResponding(nodes)[0]?.known.wsrep_cluster_conf_id ?? '-';
       return {
         findings: [expectEqual(nodes, 'wsrep_cluster_state_uuid'), expectEqual(nodes, 'wsrep_cluster_conf_id')],
         value: view,

@@ -9,7 +9,7 @@ import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../sh
 import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
-import { chooseForDeploy, chooseForFailover, withDanger } from './outage.ts';
+import { chooseForDeploy, chooseForFailover, markDanger } from './outage.ts';
 import { REPAIRS } from './repairs.ts';
 
 const PORT = 3306;
@@ -52,7 +52,7 @@ export const mariadb = defineCluster({
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 60 }],
   checks: CHECKS,
-  read: (site, reports) => withDanger(readCluster(site, reports)),
+  read: (site, reports) => markDanger(readCluster(site, reports)),
   service: {
     facts: [
       { label: 'Nodes', check: 'ready', counts: 'ready' },

@@ -1,11 +1,7 @@
-import { listNames } from '../../core/text.ts';
 import type { Refusal } from '../contract/module.ts';
 import type { Choice } from '../contract/plan.ts';
+import { withDanger } from '../shared/checks.ts';
 import type { Cluster, Node, Startup } from './cluster.ts';
-
-/** "maria-01 and maria-02". */
-export const nameNodes = (nodes: readonly Pick<Startup, 'host'>[]): string =>
-  listNames(nodes.map(({ host }) => host.name));
 
 /** Whether the node is part of a primary component. */
 export const hasQuorum = ({ known }: Startup): boolean => known['mariadb.wsrep_cluster_status'] === 'Primary';
@@ -91,14 +87,11 @@ export function chooseForFailover({ nodes, startups }: Cluster): Choice | Refusa
 }
 
 /** Marks the nodes of a cluster that was stopped cleanly: started as usual, none of them bootstraps it. */
-export function withDanger(cluster: Cluster): Cluster {
+export function markDanger(cluster: Cluster): Cluster {
   const first = findFirstNode(cluster);
   if (first === undefined || !mayHaveData(first)) return cluster;
-  const nodes = cluster.nodes.map((node) => {
-    const { host, problem } = node;
-    if (problem?.stopped === undefined) return node;
-    const danger = `MariaDB is stopped on all nodes, so ${host.name} would have no cluster to join`;
-    return { ...node, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
-  });
+  const nodes = cluster.nodes.map((node) =>
+    withDanger(node, `MariaDB is stopped on all nodes, so ${node.host.name} would have no cluster to join`),
+  );
   return { ...cluster, nodes };
 }

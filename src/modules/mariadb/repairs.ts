@@ -1,20 +1,12 @@
 import type { Host } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
 import type { Choice } from '../contract/plan.ts';
+import { nameNodes, reportOn } from '../shared/checks.ts';
 import { refuseUnwritable } from '../shared/disk.ts';
 import type { Repair } from '../shared/repairs.ts';
 import type { ScriptTask } from '../shared/steps.ts';
 import type { Cluster, Startup } from './cluster.ts';
-import {
-  areMixed,
-  findDoubt,
-  findNewestNode,
-  hasQuorum,
-  isInSync,
-  mayHaveData,
-  nameNodes,
-  readPosition,
-} from './outage.ts';
+import { areMixed, findDoubt, findNewestNode, hasQuorum, isInSync, mayHaveData, readPosition } from './outage.ts';
 
 const SEE_STATUS = 'Type `status mariadb` to see what is wrong.';
 const SEE_ADOPTED = 'See "Adopted" in the README of mariadb.';
@@ -83,7 +75,7 @@ function listBootstrapTasks(on: readonly Host[]): ScriptTask[] {
 }
 
 function refuseRebuild({ nodes, startups, disks }: Cluster, target: string): Refusal | undefined {
-  const node = startups.find(({ host }) => host.name === target);
+  const node = reportOn(startups, target);
   if (node?.facts.mariadb !== 'stopped' || node.known['mariadb.error'] === undefined) {
     return { reason: `MariaDB on ${target} has not failed to start, so it needs no new copy.`, fix: SEE_STATUS };
   }

@@ -1,8 +1,8 @@
-import { eachNodeIn, listHosts, type Check } from '../shared/checks.ts';
+import { eachNodeIn, listHosts, listProblems, listResponding, nameNodes, type Check } from '../shared/checks.ts';
 import { cause, fail, unknown, type Assessment } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Startup } from './cluster.ts';
-import { findDoubt, findFirstNode, hasQuorum, mayHaveData, nameNodes } from './outage.ts';
+import { findDoubt, findFirstNode, hasQuorum, mayHaveData } from './outage.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -34,8 +34,8 @@ function assessBootstrap(cluster: Cluster): Assessment {
   const first = findFirstNode(cluster);
   if (first !== undefined) return assessFirstNode(first);
 
-  const missing = startups.flatMap(({ problem }) => problem ?? []);
-  const reachable = startups.filter(({ problem }) => problem === undefined);
+  const missing = listProblems(startups);
+  const reachable = listResponding(startups);
   const doubts = reachable.flatMap((node) => findDoubt(node) ?? []).map(unknown);
   // Two missing hosts may have quorum. Beside empty hosts, one may be part of a first deploy.
   if (doubts.length > 0 || missing.length > (reachable.some(mayHaveData) ? 1 : 0)) {

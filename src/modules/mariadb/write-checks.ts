@@ -1,9 +1,9 @@
-import type { Check } from '../shared/checks.ts';
+import { nameNodes, type Check } from '../shared/checks.ts';
 import { findUnwritable, type DiskReport } from '../shared/disk.ts';
 import { attempt, cause, warn, type Findings } from '../shared/findings.ts';
 import type { Cluster, Node } from './cluster.ts';
 import { isFull } from './errors.ts';
-import { isInSync, nameNodes } from './outage.ts';
+import { isInSync } from './outage.ts';
 
 /** Keep this equal to the threshold in status.py, from which on a node reports who holds its connections. */
 const CONNECTIONS_PERCENT_WARN = 80;

@@ -1,5 +1,5 @@
 import { listNames } from '../../core/text.ts';
-import { withTest, type Check } from '../shared/checks.ts';
+import { listHosts, withTest, type Check } from '../shared/checks.ts';
 import { attempt, cause, fail, unknown, type Findings } from '../shared/findings.ts';
 import { onePrimaryCheck } from '../shared/primary.ts';
 import { onPrimary, type Cluster, type Server } from './cluster.ts';
@@ -18,7 +18,7 @@ const ONE_PRIMARY = onePrimaryCheck(
 );
 
 function testRestore({ setups, primary }: Cluster): Findings {
-  const hosts = setups.filter(({ known }) => known.restoring).map(({ host }) => host.name);
+  const hosts = listHosts(setups.filter(({ known }) => known.restoring));
   const [target] = hosts;
   if (target === undefined) return undefined;
   const next = primary === undefined ? 'restore again' : 'repair each of these nodes';

@@ -215,11 +215,6 @@ export function patroniName({ patronis }: Cluster, host: Host): string {
   return own?.name ?? atHost?.name ?? host.name;
 }
 
-/** The one of these reports that is about this host. */
-export function reportOn<One extends { host: Host }>(reports: readonly One[], name: string): One | undefined {
-  return reports.find(({ host }) => host.name === name);
-}
-
 /** Returns the function `assess` of a check that needs the primary. Without a single primary, the check says why there is none. */
 export function onPrimary(assess: (primary: Server, cluster: Cluster) => Assessment) {
   return (cluster: Cluster): Assessment =>

@@ -1,5 +1,5 @@
 import { listNames } from '../../core/text.ts';
-import { testEach, type Check } from '../shared/checks.ts';
+import { listResponding, testEach, type Check } from '../shared/checks.ts';
 import { fail, type Findings } from '../shared/findings.ts';
 import type { Cluster, Server } from './cluster.ts';
 import { listDetached } from './replication-checks.ts';
@@ -27,7 +27,7 @@ export const DAMAGE_CHECK: Check<Cluster> = {
   isAdvisory: true,
   isBeyondDeploy: true,
   assess(cluster) {
-    const running = cluster.servers.filter(({ problem }) => problem === undefined);
+    const running = listResponding(cluster.servers);
     const { findings, value } = testEach(running, (server) => testPages(server, cluster));
     const isOff = running.some(({ facts }) => !facts.checksums);
     return {

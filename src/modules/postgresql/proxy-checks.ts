@@ -1,4 +1,4 @@
-import { testPeers, type Check } from '../shared/checks.ts';
+import { listHosts, testPeers, type Check } from '../shared/checks.ts';
 import { fail, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import type { Cluster, Endpoint, Route } from './cluster.ts';
@@ -42,7 +42,7 @@ function assessWrites(cluster: Cluster, endpoint: Endpoint, program: string): As
     findings: [findings, unknownRoles, missingPrimary],
     value: primaries.length === 0 ? { ...value, ok: 0 } : value,
     faulty,
-    passText: `${program} on ${routes[endpoint].map(({ host }) => host.name).join(' and ')} routes to ${primaryName}`,
+    passText: `${program} on ${listHosts(routes[endpoint]).join(' and ')} routes to ${primaryName}`,
   };
 }
 

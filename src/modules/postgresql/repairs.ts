@@ -1,10 +1,11 @@
 import { formatBytes, listNames } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
+import { reportOn } from '../shared/checks.ts';
 import { refuseUnwritable } from '../shared/disk.ts';
 import type { Finding } from '../shared/findings.ts';
 import type { Repair } from '../shared/repairs.ts';
-import { patroniName, reportOn, type Cluster, type Server } from './cluster.ts';
+import { patroniName, type Cluster, type Server } from './cluster.ts';
 import { DAMAGE_FIX, isDamaged } from './damage-check.ts';
 import { findLeader, listDetached } from './replication-checks.ts';
 import { findSlotOwner } from './space-checks.ts';

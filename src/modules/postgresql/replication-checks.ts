@@ -1,18 +1,9 @@
-import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, listHosts, listProblems, matchNodes, reportOn, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable } from '../shared/disk.ts';
 import { attempt, cause, fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import {
-  onPrimary,
-  patroniName,
-  reportOn,
-  type Cluster,
-  type Patroni,
-  type Route,
-  type Server,
-  type Stream,
-} from './cluster.ts';
+import { onPrimary, patroniName, type Cluster, type Patroni, type Route, type Server, type Stream } from './cluster.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -84,8 +75,8 @@ export function isBarred({ known }: Patroni): boolean {
 }
 
 /** The problems of every server, so that an unreachable replica doesn't pass as a healthy one. */
-function listProblems({ servers, missingPrimary }: Cluster): Findings {
-  return [servers.map(({ problem }) => problem), missingPrimary];
+function listAllProblems({ servers, missingPrimary }: Cluster): Findings {
+  return [listProblems(servers), missingPrimary];
 }
 
 /** The primary according to one Patroni, or `none`. */
@@ -172,7 +163,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       const tooFew = fail(`Replicas streaming from ${primaryName}: ${listed}`, adviseOnDisconnected(cluster));
       return {
         findings: [
-          listProblems(cluster),
+          listAllProblems(cluster),
           primary && missing.length > 0 && tooFew,
           listDetached(cluster).map((name) => explainDetached(cluster, name)),
           testTimelines(cluster),
@@ -204,7 +195,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       const value = lags.length > 0 && lags.length === ours.length ? String(Math.max(...lags)) : 'unknown';
       return {
         findings: [
-          listProblems(cluster),
+          listAllProblems(cluster),
           ours.map(testLag),
           primary && missing.length > 0 && fail(`Not connected to ${primaryName}: ${missing.join(', ')}`),
         ],
@@ -250,7 +241,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       const replicas = patronis.filter(({ host }) => host !== primary.host);
       // It may go on streaming for a while, but would crash as the primary.
       const unwritable = disks.filter(({ host }) => host !== primary.host).map(findUnwritable);
-      const barred = replicas.filter(isBarred).map(({ host }) => host.name);
+      const barred = listHosts(replicas.filter(isBarred));
       const fix = "Remove the tag from Patroni's configuration file, then reload Patroni.";
       const findings =
         barred.length === REPLICA_COUNT

@@ -1,6 +1,5 @@
-import { listNames } from '../../core/text.ts';
 import { DETACHED_FIX } from '../contract/services.ts';
-import type { Check } from '../shared/checks.ts';
+import { nameNodes, type Check } from '../shared/checks.ts';
 import { attempt, fail, type Assessment } from '../shared/findings.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -10,11 +9,10 @@ function assessDefects(
   fact: 'patroni.no-password' | 'detached-unit',
   describe: (defect: string, hosts: string) => string,
 ): Assessment {
-  const listHosts = (defect: string) =>
-    listNames(setups.filter(({ known }) => known[fact]?.includes(defect)).map(({ host }) => host.name));
+  const nameAffected = (defect: string) => nameNodes(setups.filter(({ known }) => known[fact]?.includes(defect)));
   return {
     findings: setups.map(({ facts }) =>
-      attempt(() => facts[fact].map((defect) => fail(describe(defect, listHosts(defect))))),
+      attempt(() => facts[fact].map((defect) => fail(describe(defect, nameAffected(defect))))),
     ),
     value: { ok: setups.filter(({ known }) => known[fact]?.length === 0).length, of: setups.length },
   };

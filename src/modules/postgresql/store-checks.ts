@@ -1,6 +1,6 @@
 import { formatBytes } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
-import { matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { listHosts, listProblems, matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { quote, type Report } from '../shared/facts.ts';
 import { cause, fail, unknown, warn, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
@@ -104,7 +104,7 @@ function assessStore<Node extends Report<unknown>>(
     findings: [findings, leaders.length > 1 && fail(`${store} has more than one leader: ${leaders.join(', ')}`)],
     value,
     passText: `All ${SERVER_COUNT} ${store} nodes are healthy, the leader is ${leaders.join('')}`,
-    faulty: nodes.filter((node) => !healthy.includes(node)).map(({ host }) => host.name),
+    faulty: listHosts(nodes.filter((node) => !healthy.includes(node))),
     outsiders: views.flatMap(({ outsiders }) => outsiders.map(({ name }) => name)),
   };
 }
@@ -127,7 +127,7 @@ export const STORE_CHECKS: Check<Cluster>[] = [
         stores[0] === 'etcd3'
           ? assessStore('etcd', etcds, (etcd) => viewEtcd(etcd, cluster))
           : assessStore('RAFT', rafts, (raft) => viewRaft(raft, cluster));
-      const moved = setups.filter((setup) => readStore(setup) === 'etcd3').map(({ host }) => host.name);
+      const moved = listHosts(setups.filter((setup) => readStore(setup) === 'etcd3'));
       const halfWay =
         stores.length > 1 && fail(`The migration to etcd is only done on ${moved.join(', ')} (migrate postgresql)`);
       return { ...assessment, findings: [assessment.findings, halfWay, testNetwork(cluster.networks)] };
@@ -147,7 +147,7 @@ export const STORE_CHECKS: Check<Cluster>[] = [
       const { setups } = cluster;
       const [store] = listStores(cluster);
       if (store === undefined) {
-        const problems = setups.flatMap(({ problem }) => problem ?? []);
+        const problems = listProblems(setups);
         return { findings: problems.length === setups.length ? problems : NO_STORE, value: '-' };
       }
       const canMigrate = setups.some(({ facts }) => facts.store !== undefined);

@@ -1,4 +1,4 @@
-import type { Check } from '../shared/checks.ts';
+import { listResponding, type Check } from '../shared/checks.ts';
 import { quote } from '../shared/facts.ts';
 import { attempt, cause, unknown, warn, type Findings } from '../shared/findings.ts';
 import { onPrimary, type Cluster, type Route, type Server } from './cluster.ts';
@@ -78,9 +78,7 @@ export const WRITE_CHECKS: Check<Cluster>[] = [
     assess: ({ servers, primary, missingPrimary }) => ({
       findings: [
         missingPrimary,
-        servers
-          .filter(({ problem }) => problem === undefined)
-          .map((server) => attempt(() => testConnections(server, server === primary))),
+        listResponding(servers).map((server) => attempt(() => testConnections(server, server === primary))),
       ],
       value: String(primary?.known.sessions?.used ?? '-'),
     }),

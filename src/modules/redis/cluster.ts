@@ -1,6 +1,6 @@
 import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
-import { matchNodes, skipStopped } from '../shared/checks.ts';
+import { matchNodes, skipStopped, withDanger } from '../shared/checks.ts';
 import {
   example,
   flag,
@@ -76,13 +76,6 @@ export interface Cluster extends Replicated<Server> {
 
 const NO_PRIMARY = 'Redis has no confirmed primary, so a node with old data could overwrite newer data';
 
-/** Marks a Redis or Sentinel that is stopped or hangs, so that `restart`, `reboot` and `update` don't start it. */
-function withDanger<One extends Server | Sentinel>(report: One): One {
-  const { problem } = report;
-  if (problem?.stopped === undefined) return report;
-  return { ...report, problem: { ...problem, stopped: { ...problem.stopped, danger: NO_PRIMARY } } };
-}
-
 /** Parses the reports of the module's hosts. */
 export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]): Cluster {
   const nodes = readNodes(site.servers, reports);
@@ -90,8 +83,8 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
   // A host on which Redis is not installed has nothing that could start.
   const mustWait = (host: Host) =>
     !isSafe && nodes.servers.some((one) => one.host === host && one.known.installed !== false);
-  const servers = nodes.servers.map((one) => (mustWait(one.host) ? withDanger(one) : one));
-  const sentinels = nodes.sentinels.map((one) => (mustWait(one.host) ? withDanger(one) : one));
+  const servers = nodes.servers.map((one) => (mustWait(one.host) ? withDanger(one, NO_PRIMARY) : one));
+  const sentinels = nodes.sentinels.map((one) => (mustWait(one.host) ? withDanger(one, NO_PRIMARY) : one));
   const proxies = readReports(PROXY, site.proxies, reports);
   const roles = findPrimary('Redis', servers, {
     isPrimary: ({ known: { role } }) => role && role === 'master',

@@ -1,4 +1,5 @@
 import type { Refusal } from '../contract/module.ts';
+import { reportOn } from '../shared/checks.ts';
 import type { Repair } from '../shared/repairs.ts';
 import type { Cluster } from './cluster.ts';
 import type { Server } from './nodes.ts';
@@ -44,7 +45,7 @@ export const REBUILD: Repair<'servers', Cluster> = {
   name: 'rebuild',
   takes: 'host',
   refuse(cluster, target) {
-    const node = cluster.servers.find(({ host }) => host.name === target);
+    const node = reportOn(cluster.servers, target);
     if (node?.hostProblem !== undefined) return { reason: `${node.hostProblem.text}.`, fix: FIX_FIRST };
     if (node?.problem?.repair === undefined) {
       const reason = `Redis on ${target} reports no damaged file, so a new copy would not help.`;

@@ -1,4 +1,4 @@
-import { listHosts, testEach, type Check } from '../shared/checks.ts';
+import { listHosts, listProblems, testEach, type Check } from '../shared/checks.ts';
 import { attempt, fail, unknown, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -85,7 +85,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     assess(cluster) {
       const { servers, primary, primaryName, missingPrimary } = cluster;
       // Of every server, so that an unreachable replica doesn't pass as one that keeps up.
-      const problems = servers.map(({ problem }) => problem);
+      const problems = listProblems(servers);
       if (primary === undefined) return { findings: [problems, missingPrimary], value: 'unknown' };
 
       const { ours, outsiders, missing } = matchOnlineReplicas(cluster);

@@ -1,5 +1,4 @@
-import { listNames } from '../../core/text.ts';
-import { eachNodeIn, listHosts, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, nameNodes, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable } from '../shared/disk.ts';
 import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
@@ -57,8 +56,7 @@ function testKnownPeers(label: string, { sentinels, replicas }: ReturnType<typeo
 function testCandidates({ servers, primary }: Cluster): Findings {
   const replicas = servers.filter((server) => server !== primary);
   if (replicas.some(({ known }) => known.slave_priority !== 0)) return replicas.map(({ disk }) => findUnwritable(disk));
-  const names = listNames(listHosts(replicas));
-  return cause(`No replica can take over: ${names} have replica-priority 0`, {
+  return cause(`No replica can take over: ${nameNodes(replicas)} have replica-priority 0`, {
     fix: 'Run `CONFIG SET replica-priority 100` and `CONFIG REWRITE` there.',
   });
 }

@@ -1,6 +1,5 @@
-import { listNames } from '../../core/text.ts';
 import type { Refusal } from '../contract/module.ts';
-import { listHosts } from '../shared/checks.ts';
+import { listHosts, nameNodes, reportOn } from '../shared/checks.ts';
 import { findUnwritable } from '../shared/disk.ts';
 import { cause, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
@@ -33,7 +32,7 @@ function findNewest(cluster: Cluster): Server | undefined {
 
 /** Returns the node that the repair starts as the primary. That is the node that the operator has typed, or else the newest. */
 function findFirst(cluster: Cluster, target: string): Server | undefined {
-  return target === '' ? findNewest(cluster) : cluster.servers.find(({ host }) => host.name === target);
+  return target === '' ? findNewest(cluster) : reportOn(cluster.servers, target);
 }
 
 /** Describes a node for an operator who has to choose: "redis-02 last wrote its data at 2027-01-09 08:12:03 UTC". */
@@ -64,10 +63,10 @@ function askOperator(cluster: Cluster, newest: Server | undefined): Refusal {
 /** Finds a cluster whose nodes must not start by themselves: it has no confirmed primary, or a restore has stopped halfway. */
 export function testStopped(cluster: Cluster): Findings {
   const { servers } = cluster;
-  const restoring = listHosts(servers.filter(({ known }) => known.restoring));
+  const restoring = servers.filter(({ known }) => known.restoring);
   if (restoring.length > 0) {
     const fix = 'Resume its run. If that was abandoned, restore to the same time again.';
-    return cause(`A restore is unfinished on ${listNames(restoring)}`, { fix });
+    return cause(`A restore is unfinished on ${nameNodes(restoring)}`, { fix });
   }
   if (findConfirmedPrimary(cluster) !== undefined || !servers.some(canStart)) return undefined;
   const repair = { name: 'start' };

@@ -1,3 +1,4 @@
+import { listNames } from '../../core/text.ts';
 import type { CheckResult, CheckSpec, Count } from '../contract/checks.ts';
 import { text, type Report, type ReportOn } from './facts.ts';
 import { attempt, MissingFact, toCheckResult, warn, type Assessment, type Finding, type Findings } from './findings.ts';
@@ -10,6 +11,29 @@ export interface Check<State> extends CheckSpec {
 /** Returns the host name of each report. */
 export const listHosts = (reports: readonly Pick<Report<unknown>, 'host'>[]): string[] =>
   reports.map(({ host }) => host.name);
+
+/** Names the hosts of these reports in a sentence: "maria-01 and maria-02". */
+export const nameNodes = (reports: readonly Pick<Report<unknown>, 'host'>[]): string => listNames(listHosts(reports));
+
+/** Returns the reports that have no problem, which means that the host was checked and its program responds. */
+export const listResponding = <One extends Report<unknown>>(reports: readonly One[]): One[] =>
+  reports.filter(({ problem }) => problem === undefined);
+
+/** Returns the problem of each report that has one. */
+export const listProblems = (reports: readonly Report<unknown>[]): Finding[] =>
+  reports.flatMap(({ problem }) => problem ?? []);
+
+/** Returns the report about the host with this name. */
+export function reportOn<One extends Report<unknown>>(reports: readonly One[], name: string): One | undefined {
+  return reports.find(({ host }) => host.name === name);
+}
+
+/** Marks a program that is stopped or hangs, so that `restart`, `reboot` and `update` don't start it. `danger` says why. */
+export function withDanger<One extends Report<unknown>>(report: One, danger: string): One {
+  const { problem } = report;
+  if (problem?.stopped === undefined) return report;
+  return { ...report, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
+}
 
 /** Tests each report, or else notes why there is none. The value counts those without findings. */
 export function testEach<One extends Report<unknown>>(
