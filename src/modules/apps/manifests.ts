@@ -38,13 +38,15 @@ const buildLabels = ({ name }: App): Record<string, string> => ({
   'app.kubernetes.io/part-of': 'keybuzz',
 });
 
+const buildMetadata = (app: App) => ({ name: app.name, namespace: NAMESPACE, labels: buildLabels(app) });
+
 function buildDeployment(app: App, platform: Platform): KubernetesObject {
   const labels = buildLabels(app);
   const { name, image, port, replicas, health } = app;
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: { name, namespace: NAMESPACE, labels },
+    metadata: buildMetadata(app),
     spec: {
       replicas,
       progressDeadlineSeconds: ROLLOUT_SECONDS,
@@ -101,7 +103,7 @@ function buildService(app: App): KubernetesObject {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name: app.name, namespace: NAMESPACE, labels: buildLabels(app) },
+    metadata: buildMetadata(app),
     spec: {
       selector: { 'app.kubernetes.io/name': app.name },
       ports: [{ name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' }],
@@ -114,7 +116,7 @@ function buildBudget(app: App): KubernetesObject {
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
-    metadata: { name: app.name, namespace: NAMESPACE, labels: buildLabels(app) },
+    metadata: buildMetadata(app),
     spec: { minAvailable: app.replicas > 1 ? 1 : 0, selector: { matchLabels: { 'app.kubernetes.io/name': app.name } } },
   };
 }
@@ -124,7 +126,7 @@ function buildIngress(app: App): KubernetesObject {
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
-    metadata: { name: app.name, namespace: NAMESPACE, labels: buildLabels(app) },
+    metadata: buildMetadata(app),
     spec: {
       ingressClassName: 'nginx',
       tls: [{ hosts: [app.host], secretName: CERTIFICATE }],

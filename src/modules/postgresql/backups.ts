@@ -1,6 +1,6 @@
 import type { Host } from '../../inventory/index.ts';
 import type { Backup } from '../shared/define-module.ts';
-import { checksStep, fetchTask, type Task } from '../shared/steps.ts';
+import { fetchTask, healthyStep, type Task } from '../shared/steps.ts';
 
 const CLUSTER = 'postgresql';
 
@@ -8,7 +8,7 @@ function rebuildReplicas(on: readonly Host[]): Task[] {
   return [
     { id: 'join', title: 'Join the other nodes', script: 'restore-join.sh', on, timeoutSeconds: 300 },
     { id: 'replicas', title: 'Copy the data to the replicas', script: 'repair-copy.sh', on, timeoutSeconds: 3600 },
-    { ...checksStep('checks', 'Wait until the cluster is healthy', [], 120), awaitsAll: true },
+    healthyStep(120),
   ];
 }
 

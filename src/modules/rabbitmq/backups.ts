@@ -1,5 +1,5 @@
 import type { Backup } from '../shared/define-module.ts';
-import { checksStep, fetchTask } from '../shared/steps.ts';
+import { fetchTask, healthyStep } from '../shared/steps.ts';
 
 const timeoutSeconds = 2400;
 
@@ -38,6 +38,6 @@ export const BACKUP: Backup = {
       on: hosts.slice(0, 1),
       timeoutSeconds,
     },
-    { ...checksStep('checks', 'Wait until the cluster is healthy', [], 60), awaitsAll: true },
+    healthyStep(60),
   ],
 };

@@ -1,5 +1,5 @@
 import type { Backup } from '../shared/define-module.ts';
-import { checksStep, fetchTask } from '../shared/steps.ts';
+import { fetchTask, healthyStep } from '../shared/steps.ts';
 
 /** Backs up the cluster as the RDB file of a replica. */
 export const BACKUP: Backup = {
@@ -45,7 +45,7 @@ export const BACKUP: Backup = {
       // This step also runs on the primary, whose arguments may have made it a replica if it has restarted since.
       { ...start, id: 'join', title: 'Join the other nodes' },
       { ...start, id: 'sentinels', title: 'Start the Sentinels', inputs: { PROGRAM: 'sentinel' } },
-      { ...checksStep('checks', 'Wait until the cluster is healthy', [], 120), awaitsAll: true },
+      healthyStep(120),
     ];
   },
 };

@@ -5,7 +5,7 @@ import type { ChosenRepair, Refusal } from '../contract/module.ts';
 import type { Choice } from '../contract/plan.ts';
 import { MissingFact } from './findings.ts';
 import type { Site } from './roles.ts';
-import { checksStep, type Task } from './steps.ts';
+import { healthyStep, type Task } from './steps.ts';
 
 /** A way out of a fault that a deploy can't fix. A finding names it, and `repair <module> [<target>]` runs it. */
 export interface Repair<R extends string, State> {
@@ -63,10 +63,7 @@ export function listRepairTasks<R extends string, State>(
       'kind' in task ? task : { ...task, onlyChanged: true, repair: { name } },
     ),
   );
-  return [
-    ...tasks,
-    { ...checksStep('checks', 'Wait until the cluster is healthy', [], SETTLING_SECONDS), awaitsAll: true },
-  ];
+  return [...tasks, healthyStep(SETTLING_SECONDS)];
 }
 
 /** Why a repair must not run now. A fact that its rule needs but a host did not report is such a reason. */

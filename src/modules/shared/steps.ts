@@ -78,6 +78,11 @@ export function checksStep(id: string, title: string, must: readonly string[], d
   return { kind: 'checks', id, title, risk: 'none', must: [...must], deadlineSeconds };
 }
 
+/** Returns the last step of a repair or a restore, which waits for all of the module's checks. */
+export function healthyStep(deadlineSeconds: number): ChecksStep {
+  return { ...checksStep('checks', 'Wait until the cluster is healthy', [], deadlineSeconds), awaitsAll: true };
+}
+
 /** Returns a step that works through Hetzner's API. Its places follow from its work. */
 export function hetznerStep(step: Omit<HetznerStep, 'kind' | 'places' | 'targets' | 'onlyChanged'>): HetznerStep {
   // Work without a change may still have to wait, for example until a server that is turned off has closed its ports.
