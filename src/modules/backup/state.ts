@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { SCHEDULES } from '../contract/backups.ts';
 import type { HostReport } from '../contract/checks.ts';
-import { DISK, type DiskReport } from '../shared/disk.ts';
-import { json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { DISK } from '../shared/disk.ts';
+import { json, readReport, readReports, text, wholeNumber } from '../shared/facts.ts';
 import { fail, type Finding } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
 import {
@@ -83,16 +83,8 @@ export const DAMAGE_FIX = 'See “What a hacked source can do” in docs/backups
 /** A source's state, or why there is none. */
 export type SourceReport = Pick<Source, 'name' | 'hosts'> & ({ state: SourceState } | { problem: Finding });
 
-export interface Backups {
-  host: ReportOn<typeof HOST>;
-  orchestrators: ReportOn<typeof HOST>[];
-  disks: DiskReport[];
-  sources: SourceReport[];
-  uncovered: string[];
-}
-
 /** Parses what the status scripts have reported about the sources of these modules. */
-export function readBackups(site: Site<'stores'>, modules: readonly Owner[], reports: readonly HostReport[]): Backups {
+export function readBackups(site: Site<'stores'>, modules: readonly Owner[], reports: readonly HostReport[]) {
   const sources = listSources(modules, site);
   const [store] = site.stores;
   const facts = { state: json(SourceState), unreadable: text.optional() };
@@ -126,3 +118,6 @@ export function readBackups(site: Site<'stores'>, modules: readonly Owner[], rep
     uncovered: listUncovered(modules, site),
   };
 }
+
+/** The backups as the backup host and the orchestrator report them. */
+export type Backups = ReturnType<typeof readBackups>;

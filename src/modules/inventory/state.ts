@@ -1,7 +1,7 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
 import type { Module } from '../contract/module.ts';
-import { readReports, text, type ReportOn } from '../shared/facts.ts';
+import { readReports, text } from '../shared/facts.ts';
 
 const HOST = {
   facts: {
@@ -18,17 +18,10 @@ const HOST = {
 /** What the inventory needs to know about a module. */
 export type ModuleRoles = Pick<Module, 'title' | 'roles'>;
 
-export interface Fleet {
-  hosts: ReportOn<typeof HOST>[];
-  inventory: Inventory;
-  modules: readonly ModuleRoles[];
-}
-
 /** Parses the hosts' answers for the checks. */
-export function readFleet(
-  inventory: Inventory,
-  reports: readonly HostReport[],
-  modules: readonly ModuleRoles[],
-): Fleet {
+export function readFleet(inventory: Inventory, reports: readonly HostReport[], modules: readonly ModuleRoles[]) {
   return { hosts: readReports(HOST, inventory.hosts, reports), inventory, modules };
 }
+
+/** The hosts' reports, with the inventory and the modules that the checks compare them with. */
+export type Fleet = ReturnType<typeof readFleet>;

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { HostReport } from '../contract/checks.ts';
-import { DISK, type DiskReport } from '../shared/disk.ts';
+import { DISK } from '../shared/disk.ts';
 import { flag, groups, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
-import { NETWORK, type NetworkReport } from '../shared/network.ts';
+import { NETWORK } from '../shared/network.ts';
 import type { Site } from '../shared/roles.ts';
 import { objectName } from '../shared/unreplicated.ts';
 import { explainStartError, isFull, noFreeConnection } from './errors.ts';
@@ -91,16 +91,8 @@ const STARTUP = {
 export type Node = ReportOn<typeof MARIADB>;
 export type Startup = ReportOn<typeof STARTUP>;
 
-/** The cluster as its nodes report it. */
-export interface Cluster {
-  nodes: Node[];
-  startups: Startup[];
-  disks: DiskReport[];
-  networks: NetworkReport[];
-}
-
 /** Combines the hosts' answers. */
-export function readCluster({ servers }: Site<'servers'>, reports: readonly HostReport[]): Cluster {
+export function readCluster({ servers }: Site<'servers'>, reports: readonly HostReport[]) {
   return {
     nodes: readReports(MARIADB, servers, reports).map((node) =>
       isFull(node.known.error) ? { ...node, problem: noFreeConnection(node.host, node.known.holders) } : node,
@@ -110,3 +102,6 @@ export function readCluster({ servers }: Site<'servers'>, reports: readonly Host
     disks: readReports(DISK, servers, reports),
   };
 }
+
+/** The cluster as its nodes report it. */
+export type Cluster = ReturnType<typeof readCluster>;

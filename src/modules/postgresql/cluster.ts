@@ -2,11 +2,11 @@ import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { matchesHost, type Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
-import { DISK, type DiskReport } from '../shared/disk.ts';
+import { DISK } from '../shared/disk.ts';
 import { flag, groups, json, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import type { Assessment } from '../shared/findings.ts';
-import { NETWORK, type NetworkReport } from '../shared/network.ts';
-import { findPrimary, type Replicated } from '../shared/primary.ts';
+import { NETWORK } from '../shared/network.ts';
+import { findPrimary } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
 import { objectName } from '../shared/unreplicated.ts';
 import { explainEtcd, explainRoute, explainServer } from './errors.ts';
@@ -170,22 +170,8 @@ export type Etcd = ReportOn<typeof ETCD>;
 export type Route = ReportOn<{ facts: typeof ROUTE }>;
 export type Endpoint = keyof typeof ENTRY_PORTS;
 
-/** The cluster as its nodes report it. */
-export interface Cluster extends Replicated<Server> {
-  patronis: Patroni[];
-  setups: Setup[];
-  rafts: Raft[];
-  etcds: Etcd[];
-  disks: DiskReport[];
-  networks: NetworkReport[];
-  /** One for each proxy. */
-  routes: Record<Endpoint, Route[]>;
-  /** platform.yaml asks for synchronous replication. */
-  wantsSynchronous: boolean;
-}
-
 /** Combines the hosts' answers. */
-export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]): Cluster {
+export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]) {
   const readRoutes = (key: Endpoint, program: string) =>
     readReports({ program, key, facts: ROUTE, explain: explainRoute }, site.proxies, reports);
   return {
@@ -198,14 +184,19 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
     etcds: readReports(ETCD, site.servers, reports),
     disks: readReports(DISK, site.servers, reports),
     networks: readReports(NETWORK, site.servers, reports),
+    /** Each endpoint has one route for each proxy. */
     routes: {
       write: readRoutes('write', 'HAProxy'),
       read: readRoutes('read', 'HAProxy'),
       pooler: readRoutes('pooler', 'PgBouncer'),
     },
+    /** True if platform.yaml asks for synchronous replication. */
     wantsSynchronous: site.platform.postgresql.synchronous,
   };
 }
+
+/** The cluster as its nodes report it. */
+export type Cluster = ReturnType<typeof readCluster>;
 
 /** A node's name in Patroni and in pg_stat_replication; a cluster that we didn't install may not use host names. */
 export function patroniName({ patronis }: Cluster, host: Host): string {

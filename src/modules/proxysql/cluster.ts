@@ -3,7 +3,7 @@ import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
 import type { Refusal } from '../contract/module.ts';
 import type { Choice } from '../contract/plan.ts';
-import { DISK, type DiskReport } from '../shared/disk.ts';
+import { DISK } from '../shared/disk.ts';
 import { flag, groups, quote, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, type Finding } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
@@ -69,19 +69,6 @@ interface Admin extends ReportOn<typeof ADMIN> {
   writers: string[];
 }
 
-/** The cluster as its proxies report it. */
-export interface Cluster {
-  admins: Admin[];
-  entries: ReportOn<typeof ENTRY>[];
-  connections: ReportOn<typeof CONNECTIONS>[];
-  disks: DiskReport[];
-  /** Names of the Galera nodes behind the proxies, by address. */
-  nodes: ReadonlyMap<string, string>;
-  /** Addresses that queries should reach: the only writer of both proxies, or all writers without Galera hostgroups. */
-  targets: string[];
-  balancerAddress: string;
-}
-
 function findHostgroups({ known: { galera, users = [] } }: ReportOn<typeof ADMIN>): Hostgroups | undefined {
   if (galera === undefined || galera.length > 1) return undefined;
   const [user] = users;
@@ -104,7 +91,7 @@ function readAdmin(host: Host, reports: readonly HostReport[]): Admin {
 }
 
 /** Combines the hosts' answers. */
-export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]): Cluster {
+export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]) {
   const { proxies, servers, platform } = site;
   const admins = proxies.map((host) => readAdmin(host, reports));
   const writers = [...new Set(admins.flatMap((admin) => admin.writers))];
@@ -115,11 +102,16 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
     entries: readReports(ENTRY, proxies, reports),
     connections: readReports(CONNECTIONS, proxies, reports),
     disks: readReports(DISK, proxies, reports),
+    /** Names of the Galera nodes behind the proxies, by address. */
     nodes: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
+    /** Addresses that queries should reach: the only writer of both proxies, or all writers without Galera hostgroups. */
     targets: isAgreed || isSpread ? writers : [],
     balancerAddress: platform.loadBalancers.mariadb.address,
   };
 }
+
+/** The cluster as its proxies report it. */
+export type Cluster = ReturnType<typeof readCluster>;
 
 /** Chooses the node that a failover or drill takes out, which is the one writer of both proxies. */
 export function chooseWriter({ targets: [writer = '', ...others], nodes }: Cluster): Choice | Refusal {

@@ -4,8 +4,8 @@ import type { Host } from '../../inventory/index.ts';
 import type { HostReport } from '../contract/checks.ts';
 import type { Refusal } from '../contract/module.ts';
 import type { Choice } from '../contract/plan.ts';
-import { LATER_RESTART, type RestartReport } from '../shared/checks.ts';
-import { DISK, type DiskReport } from '../shared/disk.ts';
+import { LATER_RESTART } from '../shared/checks.ts';
+import { DISK } from '../shared/disk.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, fail, unknown, type Finding } from '../shared/findings.ts';
 import { adviseOnNetwork } from '../shared/network.ts';
@@ -107,14 +107,6 @@ const LOGIN = { facts: { entry: text } };
 
 export type Server = ReportOn<typeof SERVER>;
 export type Haproxy = ReportOn<typeof HAPROXY>;
-
-/** The cluster as its nodes and proxies report it. */
-export interface Cluster {
-  servers: Server[];
-  proxies: Haproxy[];
-  disks: DiskReport[];
-  restarts: RestartReport[];
-}
 
 function readServer(host: Host, reports: readonly HostReport[]): Server {
   const server = readReport(SERVER, host, reports);
@@ -223,10 +215,7 @@ function readProxy(host: Host, reports: readonly HostReport[]): Haproxy {
 }
 
 /** Combines the hosts' answers. */
-export function readCluster(
-  { servers, proxies }: Site<'servers' | 'proxies'>,
-  reports: readonly HostReport[],
-): Cluster {
+export function readCluster({ servers, proxies }: Site<'servers' | 'proxies'>, reports: readonly HostReport[]) {
   const nodes = servers.map((host) => readServer(host, reports));
   const entries = proxies.map((host) => readProxy(host, reports));
   return {
@@ -245,6 +234,9 @@ export function readCluster(
     restarts: readReports(LATER_RESTART, servers, reports),
   };
 }
+
+/** The cluster as its nodes and proxies report it. */
+export type Cluster = ReturnType<typeof readCluster>;
 
 /**
  * Chooses the node that a failover or drill takes out. That is the leader of the first quorum queue, so that the next failover

@@ -12,11 +12,11 @@ import {
   type ReportOn,
 } from '../shared/facts.ts';
 import type { Findings } from '../shared/findings.ts';
-import { NETWORK, type NetworkReport } from '../shared/network.ts';
-import { findPrimary, type Replicated } from '../shared/primary.ts';
+import { NETWORK } from '../shared/network.ts';
+import { findPrimary } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
 import { explainRejection } from './errors.ts';
-import { readNodes, type Sentinel, type Server } from './nodes.ts';
+import { readNodes } from './nodes.ts';
 import { findConfirmedPrimary, mayHaveData } from './primary.ts';
 
 const PORTS = { redis: '6379', sentinel: '26379' };
@@ -61,23 +61,10 @@ export const UPDATER = {
 export type Proxy = ReportOn<typeof PROXY>;
 export type Updater = ReportOn<typeof UPDATER> & { proxy: Proxy };
 
-/** The cluster as its nodes report it. */
-export interface Cluster extends Replicated<Server> {
-  /**
-   * The servers that a check tests if it gates nothing. A Redis that is stopped or hangs is left out, because `persistence` and the
-   * checks that gate a failover report it.
-   */
-  running: Server[];
-  sentinels: Sentinel[];
-  proxies: Proxy[];
-  updaters: Updater[];
-  networks: NetworkReport[];
-}
-
 const NO_PRIMARY = 'Redis has no confirmed primary, so a node with old data could overwrite newer data';
 
 /** Parses the reports of the module's hosts. */
-export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]): Cluster {
+export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly HostReport[]) {
   const nodes = readNodes(site.servers, reports);
   const isSafe = findConfirmedPrimary(nodes) !== undefined || !nodes.servers.some(mayHaveData);
   // A host on which Redis is not installed has nothing that could start.
@@ -95,6 +82,10 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
   return {
     ...roles,
     missingPrimary: roles.missingPrimary.map((finding) => (roles.primaries.length > 1 ? { ...finding, fix } : finding)),
+    /**
+     * The servers that a check tests if it gates nothing. A Redis that is stopped or hangs is left out, because `persistence` and
+     * the checks that gate a failover report it.
+     */
     running: skipStopped(servers),
     sentinels,
     proxies,
@@ -102,6 +93,9 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
     updaters: proxies.map((proxy) => ({ ...readReport(UPDATER, proxy.host, reports), proxy })),
   };
 }
+
+/** The cluster as its nodes report it. */
+export type Cluster = ReturnType<typeof readCluster>;
 
 /**
  * Returns an outage if the primary rejects writes for a reason that belongs to the check `id`. An old primary to which no HAProxy
