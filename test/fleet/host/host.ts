@@ -63,7 +63,9 @@ export async function execInside(settings: FleetSettings, host: string, command:
   const enter = ['nsenter', '--target', String(pid), '--all', '--root', '--wd', '--no-fork'];
   const wait = ['sh', '-c', '"$@"; exit $?', 'sh'];
   const environment = ['env', '-i', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/root'];
-  return run([...enter, ...wait, ...environment, 'LANG=C.UTF-8', 'bash', '--norc', '-c', command]);
+  // The command goes to stdin, because an assembled script may exceed Linux's limit of 128 KiB for one argument.
+  const shell = ['bash', '--norc', '-c', 'eval "$(cat)"'];
+  return run([...enter, ...wait, ...environment, 'LANG=C.UTF-8', ...shell], { input: command });
 }
 
 /** Kills everything in the host's control group, and waits until it is gone (idempotent). */
