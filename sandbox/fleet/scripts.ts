@@ -16,6 +16,7 @@ export function scriptIn(text: string): string | undefined {
  */
 const printInstead = (printer: string) => `
 print_file() { text=$(${printer}); printf '%s\n' "$(redact "$text")" | mask_secrets; exit; }
+run_python() { false; }
 for name in $(compgen -A function -X '!*preflight*') require_plain; do eval "$name() { print_file; }"; done
 main "$@" </dev/null
 `;

@@ -80,10 +80,7 @@ function withNamed(call: Call, play: (service: Container) => ScriptResult): Scri
 function restart({ host, mode }: Call, service: Container): ScriptResult {
   const { name, ports } = service;
   if (['docker.service', 'ssh.service'].includes(name)) {
-    return refuse(
-      `The whole host depends on ${name}, so KeyBuzz never stops it.`,
-      'If it has to be, do it on the host.',
-    );
+    return refuse(`The whole host depends on ${name}, so KeyBuzz never stops it.`, 'Stop it on the host.');
   }
   const lines =
     getState(host, service) === 'stopped'

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { quote } from '../../src/core/quote.ts';
 import { listLibraries, loadLibrary, resolveNeeds } from '../../src/modules/shared/assemble-script.ts';
 import { createLineReader, type ProtocolLine } from '../../src/ssh/protocol/lines.ts';
 import type { Inputs } from '../../src/ssh/protocol/target.ts';
@@ -31,6 +32,8 @@ export interface RunOptions {
   inputs?: Inputs;
   /** For a body that passes texts from the test to a function. */
   args?: string[];
+  /** Python that is added to the end of our files, by the file's name. It can replace their functions and constants. */
+  python?: Record<string, string>;
   path?: string;
 }
 
@@ -47,12 +50,16 @@ export function loadFunctions(script: string): string {
 /** Runs a body as the worker runs a script: in real bash, on stdin, inputs and secrets as unexported variables. */
 export async function runShell(body: string, options: RunOptions = {}): Promise<Ran> {
   const { mode = 'apply', needs = ['lib.sh'], secrets = {}, inputs = {}, args = [], module = '', path } = options;
-  const shared = resolveNeeds(needs, module).map(loadLibrary);
+  // A test that calls no Python also runs on a machine without Python.
+  const shared = resolveNeeds(needs, module).map((library) => loadLibrary(library).replace(/^require_python$/m, ''));
   const assignments = buildAssignments({ SECRET_NAMES: Object.keys(secrets), ...inputs, ...secrets });
   const main = `main() {\n${body}\n}\nmain "$@" </dev/null`;
   // The history of the machine's own disks would carry over from one test to the next.
-  const isolation = 'DISK_HISTORY=/nonexistent/disk';
-  const text = ['exec 2>&1', assignments, ...shared, isolation, main].join('\n');
+  const isolation = [['volumes.py', 'DISK_HISTORY = "/nonexistent/disk"']];
+  const patches = [...isolation, ...Object.entries(options.python ?? {})].map(
+    ([file, python]) => `declare -A PYTHON_FILES[${file}]+=${quote(`\n${python}\n`)}`,
+  );
+  const text = ['exec 2>&1', assignments, ...shared, ...patches, 'PYTHON_CACHE=/dev/null', main].join('\n');
   const env = { PATH: path ?? process.env.PATH ?? '', KEYBUZZ_MODE: mode };
   const child = spawn('bash', ['--norc', '-c', buildLoader(text), 'bash', ...args], {
     env,

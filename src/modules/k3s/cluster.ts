@@ -57,6 +57,10 @@ const MASTER = {
     distribution: text,
     /** K3s' configuration file: ours, foreign or absent. */
     config: text,
+    /** The master has been part of a cluster. */
+    'has-data': flag().optional(),
+    /** The state of the master's API, such as `stopped`. */
+    api: text,
     /** `other`: it runs without an etcd of its own. */
     datastore: text.optional(),
     /** Until its first certificate expires; negative once it has. */
@@ -94,6 +98,17 @@ export function readCluster(site: Site<'servers' | 'workers'>, reports: readonly
 }
 
 export type Cluster = ReturnType<typeof readCluster>;
+
+/**
+ * Chooses the master whose cluster a new master joins. That is the first master that is running. If none is running, the first
+ * master may start a new cluster, but only if it is certain that no other master has data. Otherwise PARTNER is empty.
+ */
+export function chooseForDeploy({ masters }: Cluster): Choice {
+  const isNew = masters.slice(1).every(({ known }) => known.api === 'stopped' && known['has-data'] !== true);
+  const running = masters.find(({ known }) => known.api !== undefined && known.api !== 'stopped');
+  const partner = running ?? (isNew ? masters[0] : undefined);
+  return { inputs: { PARTNER: partner?.host.privateIp ?? '' } };
+}
 
 /**
  * Chooses the master that a failover or drill takes out. That is the master that has been Ready for the longest time, so that

@@ -6,7 +6,7 @@ import { SERVER_COUNT } from '../shared/roles.ts';
 import { ROLLING, TEST } from '../shared/steps.ts';
 import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
-import { chooseForFailover, readCluster } from './cluster.ts';
+import { chooseForDeploy, chooseForFailover, readCluster } from './cluster.ts';
 import { API_PORT, INGRESS_NAMESPACE, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 import { MANIFESTS } from './manifests.ts';
 import { assertRoomForNodes } from './networks.ts';
@@ -19,6 +19,7 @@ const POD_NETWORKS = { pods: ['any from pods', 'any from services'] } as const;
 
 /** A deploy starts K3s where it is stopped, and never restarts it. */
 const START = { effect: 'Nothing restarts', timeoutSeconds: 900 };
+const START_MASTER = { script: 'deploy-server.sh', choice: 'deploy', ...START, ...ROLLING };
 
 /** Not the shared script: containers outlive K3s, and have to be killed. */
 const UNINSTALL = { script: 'remove-node.sh', risk: 'destructive', timeoutSeconds: 300 } as const;
@@ -78,6 +79,7 @@ export const k3s = defineCluster({
   ],
   checks: CHECKS,
   read: readCluster,
+  choices: { deploy: chooseForDeploy },
   service: {
     facts: [
       { label: 'Masters', check: 'api', counts: 'ready' },
@@ -103,9 +105,9 @@ export const k3s = defineCluster({
     assertRoomForNodes(site);
     const [seed, ...others] = site.servers;
     return [
-      { id: 'seed', title: 'Start the first master', script: 'deploy-server.sh', on: [seed], ...START, ...ROLLING },
+      { id: 'seed', title: 'Start the first master', on: [seed], ...START_MASTER },
       // One by one, so that etcd never has more learners than voters.
-      { id: 'masters', title: 'Join the other masters', script: 'deploy-server.sh', on: others, ...START, ...ROLLING },
+      { id: 'masters', title: 'Join the other masters', on: others, ...START_MASTER },
       {
         id: 'workers',
         title: 'Join the workers',

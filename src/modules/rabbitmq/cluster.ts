@@ -53,6 +53,7 @@ const SERVER = {
     /** The nodes that it can't connect to. Only a node that runs but is in trouble tries. */
     'broker.unreachable': text.transform((names) => names.split(' ')).optional(),
     'broker.error': text.optional(),
+    'broker.has-data': flag().optional(),
     /** It is stopped, and has its data. */
     'broker.startable': flag().optional(),
     /** The data directory of an adopted node, if it has lost its data. */
@@ -237,6 +238,37 @@ export function readCluster({ servers, proxies }: Site<'servers' | 'proxies'>, r
 
 /** The cluster as its nodes and proxies report it. */
 export type Cluster = ReturnType<typeof readCluster>;
+
+/**
+ * Chooses the node whose cluster the other nodes join. That is the responding node with the largest cluster. Without such a node,
+ * the first node may start a new cluster, but only if it is certain that no other node has data. Otherwise PARTNER is empty,
+ * and only nodes with data may start.
+ */
+export function chooseForDeploy({ servers }: Cluster): Choice | Refusal {
+  const count = ({ known }: Server) => known['broker.nodes']?.length ?? 0;
+  const [largest] = servers.filter((server) => count(server) > 0).sort((a, b) => count(b) - count(a));
+  const isNew = servers.slice(1).every(({ known }) => known.broker === 'stopped' && known['broker.has-data'] !== true);
+  // We only choose the largest cluster if we know the state of every node. A node can only rejoin while its queues have a
+  // majority. Also, a node that doesn't respond may be in another cluster.
+  const isKnown = servers.every(({ known }) => ['answers', 'stopped', 'wrong-password'].includes(known.broker ?? ''));
+  const partner = (isKnown ? largest : undefined) ?? (isNew ? servers[0] : undefined);
+  if (partner !== undefined) return { inputs: { PARTNER: partner.label } };
+  const rejecting = servers.find(({ known }) => known.broker === 'wrong-password');
+  if (rejecting !== undefined && largest === undefined) {
+    return {
+      reason: `Wrong password for the monitoring user on ${rejecting.label}, or the user is missing there.`,
+      fix: "Correct MONITOR_PASSWORD in rabbitmq.env on the worker's machine (mode 0600), then try again.",
+    };
+  }
+  // A deploy starts one node at a time, and that node would wait in vain for the others.
+  if (servers.every((server) => server.known.broker === 'stopped' && !isRunning(server))) {
+    return {
+      reason: 'RabbitMQ is stopped on every node, and at least one node has data.',
+      fix: 'Type `repair rabbitmq`.',
+    };
+  }
+  return { inputs: { PARTNER: '' } };
+}
 
 /**
  * Chooses the node that a failover or drill takes out. That is the leader of the first quorum queue, so that the next failover

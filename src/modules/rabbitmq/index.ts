@@ -4,7 +4,7 @@ import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { BACKUP } from './backups.ts';
 import { CHECKS } from './checks.ts';
-import { chooseForFailover, readCluster } from './cluster.ts';
+import { chooseForDeploy, chooseForFailover, readCluster } from './cluster.ts';
 import { START_ALL } from './repairs.ts';
 
 /** An adopted cluster has one user, for both applications and monitoring. */
@@ -24,7 +24,7 @@ const RABBITMQ: Installation = {
 };
 
 /** It restarts nothing that runs. The timeout covers the script's own, such as GROW_SECONDS for copying queues. */
-const START = { script: 'deploy-server.sh', ...ROLLING, timeoutSeconds: 1500 };
+const START = { script: 'deploy-server.sh', choice: 'deploy', ...ROLLING, timeoutSeconds: 1500 };
 
 const IMPORT = { script: 'deploy-cluster.sh', risk: 'safe', timeoutSeconds: 180 } as const;
 
@@ -59,6 +59,7 @@ export const rabbitmq = defineCluster({
   ],
   checks: CHECKS,
   read: readCluster,
+  choices: { deploy: chooseForDeploy },
   service: {
     facts: [
       { label: 'Nodes', check: 'in-service', counts: 'in service' },

@@ -129,7 +129,7 @@ export interface Installation {
   program: string;
   /** A file that shows whether KeyBuzz installed it, by a line that starts with `mark`. */
   config: string;
-  /** An extended regular expression; default: our "Written by keybuzz". */
+  /** A regular expression for the start of a line that only our file has. Defaults to "Written by keybuzz". */
   mark?: string;
   /** The Debian package whose unchanged `config` is no sign of somebody else's installation. */
   package?: string;

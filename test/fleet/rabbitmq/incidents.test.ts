@@ -113,7 +113,9 @@ describe('incidents of RabbitMQ', () => {
     await verdict(String.raw`down: RabbitMQ is stopped on queue-02 \[repair rabbitmq\]`);
     expect(await readRefusal(real, 'deploy rabbitmq')).toContain('the cluster that it must join has paused');
     await control('queue-03', 'stop');
-    expect(await readRefusal(real, 'deploy rabbitmq')).toContain('stopped on every node, and this one has data');
+    expect(await readRefusal(real, 'deploy rabbitmq')).toContain(
+      'stopped on every node, and at least one node has data',
+    );
     expect(await readRefusal(real, 'restart queue-02 rabbitmq-server')).toContain('`repair rabbitmq`');
     await command(real, 'repair rabbitmq');
     await verdict(String.raw`degraded: RabbitMQ is down on queue-01 \[deploy rabbitmq\]`);

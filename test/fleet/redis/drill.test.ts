@@ -13,7 +13,7 @@ node_confirm_choice() { :; }
 node_can_leave() { :; }
 node_before_stop() { :; }
 node_replaced() { fact awaited yes; }
-require_service() { RUNTIME=systemd SERVICE=${UNIT}; }
+require_service() { use_service 'systemd|${UNIT}|'; }
 LEFT_FILE=/dev/null
 `;
 
@@ -56,7 +56,10 @@ describe('a drill keeps systemd from restarting what it kills', () => {
     });
     expect(await show('ActiveState')).toBe('failed');
     expect([await show('Restart'), await show('NRestarts')]).toEqual(['no', '0']);
-    const letGo = assembleScript('redis/recover-server.sh').text.replace(LAST_LINE, `let_restart ${UNIT}`);
+    const letGo = assembleScript('redis/recover-server.sh').text.replace(
+      LAST_LINE,
+      `use_service 'systemd|${UNIT}|'; tell_service allow_restart`,
+    );
     await fleet.exec(host, `export KEYBUZZ_MODE=apply HOST=${host} NODE=${host} MODULE=redis\n${letGo}`);
     expect(await show('Restart')).toBe('always');
   });
@@ -74,7 +77,7 @@ describe('a drill keeps systemd from restarting what it kills', () => {
   });
 
   it('and fails without waiting for a takeover if the unit is restarted all the same', async () => {
-    const { exitCode, said } = await drill('keep_stopped() { :; }');
+    const { exitCode, said } = await drill('tell_service() { :; }');
     expect({ exitCode, said }).toMatchObject({
       exitCode: 1,
       said: expect.stringContaining('was restarted') as unknown,

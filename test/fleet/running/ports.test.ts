@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { assembleScript } from '../../../src/modules/index.ts';
+import { loadLibrary, resolveNeeds } from '../../../src/modules/shared/assemble-script.ts';
 import { until } from '../host/process.ts';
 import { command } from '../operator.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
@@ -26,11 +26,11 @@ describe('a port that belongs to a container', () => {
   });
   afterAll(() => real.close());
 
-  /** Runs shell with the functions of adopt-services.sh. */
+  /** Runs shell with the functions that adopt a service, and with those that stop a service. */
   const run = (host: string, body: string) =>
     real.sh(
       host,
-      `KEYBUZZ_MODE=apply\n${assembleScript('base/adopt-services.sh').text.replace(/main .*\n$/, () => body)}`,
+      `export KEYBUZZ_MODE=apply\nSECRET_NAMES=()\n${resolveNeeds(['lib.sh', 'services.sh', 'adoption.py'], 'base').map(loadLibrary).join('\n')}\n${body}`,
     );
 
   const untilListening = (host: string) =>
@@ -56,7 +56,10 @@ describe('a port that belongs to a container', () => {
     await real.sh(host, start);
     await untilListening(host);
     await expect(run(host, 'require_service 6379')).rejects.toThrow('is not adopted');
-    await run(host, 'adopt_port 6379; require_service 6379; keep_stopped; service_kill 6379');
+    await run(
+      host,
+      'run_python adoption.record adopt 6379; require_service 6379; tell_service forbid_restart; service_kill 6379',
+    );
     expect(await run(host, 'start_again 6379 none.service')).toBe(`::change service ${service} start`);
     await untilListening(host);
     await real.expectNoHarm();

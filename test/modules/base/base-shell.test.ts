@@ -194,7 +194,10 @@ END`,
     it('has that restart in the plan', async () => {
       fake('docker', '');
       const daemon = write('daemon.json', '{}');
-      const { changes } = await run(`DAEMON=${daemon}; touch -d 2026-01-01 ${daemon}; ensure_docker`, 'check');
+      const { changes } = await run(
+        `ensure_mount_dependency() { :; }; DAEMON=${daemon}; touch -d 2026-01-01 ${daemon}; ensure_docker`,
+        'check',
+      );
       expect(changes.at(-1)).toBe('service docker.service restart');
     });
 

@@ -1,4 +1,5 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell } from '../shell.ts';
 
 /** Runs functions of the status script with this text in /etc/fstab. */
@@ -10,17 +11,18 @@ function run(fstab: string, body: string) {
 
 /** The facts about a host with its root at 20% and one more file system, which is full. */
 async function factsWith(type: string, point: string, options: string, fstab = '') {
-  const programs = `
-    df() {
-      echo 'Filesystem 1024-blocks Used Available Capacity Mounted on'
-      echo '/dev/sda1 1000 200 800 20% /'
-      if [[ "$* " != *'-x ${type} '* ]]; then echo '/dev/sr0 650000 650000 0 100% ${point}'; fi
-    }
-    findmnt() { echo '${point.replace(' ', '\\x20')} ${type} ${options}'; }`;
-  return (await run(fstab, `${programs}\nreport_disks`)).facts;
+  const programs = `def execute(command):
+    if command[0] == "findmnt":
+        return 0, r"${point.replace(' ', '\\x20')} ${type} ${options}", ""
+    other = "" if "--exclude-type=${type}" in command else "${type} 100% 100% ${point}"
+    return 0, f"Type Use% IUse% Mounted on\\next4 20% 20% /\\n{other}", ""
+def find_volumes(path): return []`;
+  const python = { 'disks.py': programs, 'volumes.py': `def read_text(path): return ${JSON.stringify(fstab)}` };
+  const needs = ['lib.sh', 'python.sh', 'base/disks.py'];
+  return (await runShell('run_python disks.report /var/lib/docker', { mode: 'read', needs, python })).facts;
 }
 
-describe('the disks of a host', () => {
+describeWithPython()('the disks of a host', () => {
   it('comments out exactly the lines that it counts as swap', async () => {
     const others = ['# swap was on /dev/sda2', ' #/old none swap sw 0 0', '', '/dev/swap /swap ext4 defaults 0 2'];
     const swaps = [
@@ -32,7 +34,7 @@ describe('the disks of a host', () => {
     const fstab = [...others, ...swaps].join('\n');
     expect((await run(fstab, 'report_swap')).facts['swap.fstab']).toBe('4');
     const { output } = await run(fstab, 'without_swap');
-    expect(output.split('\n')).toEqual([...others, ...swaps.map((line) => `# keybuzz: ${line}`), '']);
+    expect(output.split('\n')).toEqual([...others, ...swaps.map((line) => `# keybuzz: ${line}`)]);
     expect((await run(output, 'report_swap')).facts['swap.fstab']).toBe('0');
   });
 

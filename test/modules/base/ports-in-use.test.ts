@@ -29,7 +29,7 @@ function check(
   const tuples = (lines: string[]) => lines.map((rule) => `### tuple ### ${rule} in`).join('\n');
   const body = `
     ss() { if [[ $* == *-l ]]; then echo '${listeners.join('\n')}'; else echo '${clients.join('\n')}'; fi; }
-    firewall_is_on() { ${isOn}; }; package_version() { echo 1; }; read_cgroup() { :; }; docker_runs() { false; }
+    firewall_is_on() { ${isOn}; }; package_version() { echo 1; }; socket_owner() { printf %s "$3"; }; docker_runs() { false; }
     list_published() { echo '${published.join('\n')}'; }; is_filtered() { ${isOn}; }
     list_published_clients() { echo '${forwarded.join('\n')}'; }
     scratch_directory; USER_RULES=$SCRATCH_DIRECTORY/user.rules SSH_CONNECTION=

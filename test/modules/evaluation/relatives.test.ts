@@ -10,8 +10,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { describeWithPython } from '../../helpers/tools.ts';
+import { fakeHost } from '../shared/fake-host.ts';
 import { loadFunctions, runShell } from '../shell.ts';
 
 const SERVICES = ['lib.sh', 'preflight.sh', 'services.sh'];
@@ -29,14 +30,9 @@ describeWithPython()('a hostile reply', () => {
     const { facts } = await runShell(body, { needs: ['lib.sh', 'python.sh', 'round_trip.py'], module: 'redis' });
     expect(facts.reason).toBe('Too few Sentinels agree on the primary of Redis.');
   });
-
-  it.each(['-Hevil.service', '*.service'])("can't make a unit of the control group %s", async (name) => {
-    const body = `list_listeners() { echo a 1; }; read_cgroup() { echo '/user.slice/${name}'; }; find_listener 80`;
-    expect((await runShell(body, { needs: SERVICES })).exitCode).toBe(1);
-  });
 });
 
-describe('a container with a writable mount', () => {
+describeWithPython()('a container with a writable mount', () => {
   let root: string;
 
   beforeEach(() => {
@@ -51,9 +47,10 @@ describe('a container with a writable mount', () => {
 
   it("can't name a file outside it, by a link or by `..`", async () => {
     symlinkSync(join(root, 'host/file'), join(root, 'mount/link'));
-    const body = `CONTAINER=a; container_mounts() { echo /etc ${root}/mount; }
-      for path in /etc/own /etc/link /etc/../host/file; do service_file "$path" || printf none; echo; done`;
-    expect((await runShell(body, { needs: SERVICES })).output).toBe(`${root}/mount/own\nnone\nnone\n`);
+    const python = fakeHost({ containers: { a: { Mounts: [{ Destination: '/etc', Source: `${root}/mount` }] } } });
+    const body = `use_service 'docker|a|a'
+      for path in /etc/own /etc/link /etc/../host/file; do service_file "$path" || echo none; done`;
+    expect((await runShell(body, { needs: SERVICES, python })).output).toBe(`${root}/mount/own\nnone\nnone\n`);
   });
 
   it("can't lead the repair of HAProxy's file, or its copy, to the host's files", async () => {

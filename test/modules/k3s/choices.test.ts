@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { k3s } from '../../../src/modules/k3s/index.ts';
-import type { Fault } from '../answers.ts';
-import { buildInventory, nodesText, withFaults } from './cluster.ts';
+import { silentReports, type Fault } from '../answers.ts';
+import { buildInventory, MASTERS, nodesText, withFaults } from './cluster.ts';
 
 const choose = (...faults: Fault[]) => k3s.choose?.(buildInventory(), withFaults(...faults), 'failover');
 
@@ -15,5 +15,20 @@ describe('the master that a failover takes out', () => {
   it('is refused if the API lists no other master', () => {
     const nodes = nodesText({}, ['k8s-master-01']);
     expect(choose(['k8s-master-01', { 'api.nodes': nodes }])).toHaveProperty('reason');
+  });
+});
+
+describe('the master that a new master joins', () => {
+  const [FIRST, SECOND, THIRD] = ['k8s-master-01', 'k8s-master-02', 'k8s-master-03'] as const;
+  const stopped = (host: string, hasData = ''): Fault => [host, { api: 'stopped', 'has-data': hasData }];
+  const empty = [stopped(FIRST), stopped(SECOND), stopped(THIRD)];
+
+  it.each([
+    ['the first master in a new cluster', withFaults(...empty), MASTERS[FIRST]],
+    ['a running master if the first master has been reinstalled', withFaults(stopped(FIRST)), MASTERS[SECOND]],
+    ['nobody if a stopped master has data', withFaults(...empty, stopped(THIRD, 'yes')), ''],
+    ['nobody if a master is unreachable, and none runs', silentReports(withFaults(...empty), [THIRD]), ''],
+  ])('is %s', (_, answers, PARTNER) => {
+    expect(k3s.choose?.(buildInventory(), answers, 'deploy')).toEqual({ inputs: { PARTNER } });
   });
 });

@@ -103,7 +103,10 @@ describeWithPython()('a Galera node', () => {
   describe('in a stopped container', () => {
     const readSetting = () => {
       const details = JSON.stringify({ Mounts: [{ Destination: '/etc/mysql', Source: path('data') }] });
-      return evaluate('node.py', `ContainerNode(Container("mariadb", ${details})).bootstrap_setting`);
+      return evaluate(
+        'node.py',
+        `ContainerNode(__import__("container").Container("mariadb", details=${details})).bootstrap_setting`,
+      );
     };
 
     it.each([

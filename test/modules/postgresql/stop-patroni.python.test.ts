@@ -18,8 +18,14 @@ describeWithPython()('stopping Patroni for a restart', () => {
     const peer = createServer((_, response) => response.end(JSON.stringify({ dcs_last_seen: heartbeats[requests++] })));
     await once(peer.listen(0, '127.0.0.3'), 'listening');
     const { port } = peer.address() as AddressInfo;
-    const script = `ss() { echo '${connections}'; }; service_stop() { fact stopped yes; }; stop_patroni ${port} 7000`;
-    const result = await runShell(script, { needs: ['lib.sh', 'patroni.sh'] }).finally(() => peer.close());
+    const python = {
+      'system.py': `def run(*command): return """${connections}"""`,
+      'service.py': 'Unit.require_startable = lambda unit: None\nUnit.stop = lambda unit: print("::fact stopped yes")',
+      'rest_api.py': `PATRONI_PORT = ${port}`,
+    };
+    const options = { module: 'postgresql', needs: ['lib.sh', 'python.sh', 'raft.py'], python };
+    const script = `run_python raft.stop_patroni 'systemd|patroni.service|' 7000`;
+    const result = await runShell(script, options).finally(() => peer.close());
     expect({ ...result, requests }).toMatchObject({ exitCode: 0, facts: { stopped: 'yes' }, requests: expected });
   });
 });

@@ -8,7 +8,8 @@ import { listNeeds, loadFunctions, runShell, type Ran } from '../shell.ts';
 const NEEDS = listNeeds('rabbitmq/deploy-server.sh');
 const INPUTS = {
   HOST: 'b',
-  SEED: 'a',
+  ADDRESS: '10.0.0.2',
+  PARTNER: 'a',
   SERVERS: ['a=10.0.0.1', 'b=10.0.0.2', 'c=10.0.0.3'],
   CLUSTER: 'shop-queue',
   VHOST: 'shop',
@@ -63,18 +64,16 @@ describeWithPython()('an interrupted join', () => {
       RABBITMQ_HOME=${directory} RABBITMQ_DATA=${directory}/data JOINING=${directory}/joining
       preflight() { preflight_cluster; }
       read_file_state() { printf ours; }
-      for name in ensure_package ensure_dir ensure_drop_in ensure_file ensure_service; do eval "$name() { :; }"; done
+      for name in ensure_package ensure_dir ensure_drop_in ensure_file ensure_mount_dependency ensure_service; do eval "$name() { :; }"; done
       unit_is() { true; }
-      is_in_service() { true; }
-      ask_api() {
-        API_STATE=answers CODE=200 BODY='[{"name":"rabbit@a","running":true}]'
-        if [[ -e ${directory}/counted ]]; then BODY='[{"name":"rabbit@a","running":true},{"name":"rabbit@b","running":false}]'; fi
-      }`;
+      use_service 'systemd|rabbitmq-server.service|'`;
+    const cluster = `def read_view(address): return {"a": True, **({"b": False} if __import__("os").path.exists("${directory}/counted") else {})}`;
     return runShell(`${SCRIPT}\n${stubs}\ndeploy_main`, {
       mode,
       module: 'rabbitmq',
       needs: NEEDS,
       inputs: INPUTS,
+      python: { 'cluster.py': cluster, 'life_cycle.py': 'def has_joined(): return True' },
       path: `${directory}:${process.env.PATH ?? ''}`,
       secrets: { ERLANG_COOKIE: 'cookie', MONITOR_PASSWORD: 'password' },
     });

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, expect, it } from '@jest/globals';
 import { describeWithPython } from '../../helpers/tools.ts';
+import { fakeHost } from '../shared/fake-host.ts';
 import { loadFunctions, runShell } from '../shell.ts';
 
 const module = 'rabbitmq';
@@ -20,8 +21,16 @@ const inputs = {
   VHOST: 'keybuzz',
 };
 
-const run = (body: string, secrets: Record<string, string> = {}) =>
-  runShell(body, { module, needs: [...needs, 'broker.py'], inputs, mode: 'read', secrets });
+const run = (body: string, secrets: Record<string, string> = {}, python: Record<string, string> = {}) =>
+  runShell(body, { module, needs: [...needs, 'status.py', 'life_cycle.py'], inputs, mode: 'read', secrets, python });
+
+/** Calls a Python function while the management APIs are on this port. */
+const call = (name: string, port: number, python: Record<string, string> = {}) =>
+  run(
+    `run_python ${name}`,
+    { MONITOR_PASSWORD: PASSWORD, APP_PASSWORD: PASSWORD },
+    { 'cluster.py': `API_PORT = ${port}`, ...python },
+  );
 
 describeWithPython()('asking the management API', () => {
   const servers: Server[] = [];
@@ -72,8 +81,7 @@ describeWithPython()('asking the management API', () => {
     ['is not healthy with another node in place of ours', ['a', 'b', 'cc'], 1],
   ])('finds that a node %s', async (_, names, exitCode) => {
     const port = await apis({ '127.0.0.2': [200, names.map((name) => ({ name: `rabbit@${name}`, running: true }))] });
-    const body = `API_PORT=${port}; node_healthy`;
-    expect(await run(body, { MONITOR_PASSWORD: PASSWORD })).toMatchObject({ exitCode, output: '' });
+    expect(await call('life_cycle.is_healthy', port)).toMatchObject({ exitCode, output: '' });
   });
 
   it.each([
@@ -92,19 +100,13 @@ describeWithPython()('asking the management API', () => {
 
   it('reports the stopped queue replicas of a node while another node is down', async () => {
     const port = await apis({ '127.0.0.2': [200, [{ name: 'rabbit@b', running: false }]] }, '/api/nodes');
-    const body = `${loadFunctions('rabbitmq/status-server.sh')}
-      find_service() { :; }; data_directory() { :; }; report_data_disks() { :; }; report_service_volumes() { :; }
-      listens() { :; }; diagnose() { :; }; have_replicas_stopped() { :; }
-      report_later_restart() { :; }; API_PORT=${port}; main`;
-    const { facts } = await run(body, { MONITOR_PASSWORD: PASSWORD, APP_PASSWORD: PASSWORD });
+    const python = { ...fakeHost({}), 'node.py': 'Node.have_replicas_stopped = lambda node: True' };
+    const { facts } = await call('status.report', port, python);
     expect(facts['queues.stopped']).toBe('yes');
   });
 
   it('refuses to stop a node that queues need, and when that is unknown', async () => {
-    const ask = (port: number) =>
-      run(`API_PORT=${port}; refuse_when_critical`, {
-        MONITOR_PASSWORD: PASSWORD,
-      });
+    const ask = (port: number) => call('life_cycle.require_spare', port);
     expect((await ask(await apis({ '127.0.0.2': [200, { status: 'ok' }] }))).exitCode).toBe(0);
     const critical = await ask(await apis({ '127.0.0.2': [503, { reason: 'quorum' }] }));
     expect([critical.exitCode, critical.facts.reason]).toEqual([69, expect.stringContaining('majority')]);

@@ -1,20 +1,24 @@
 import { expect, it } from '@jest/globals';
 import { describeWithPython } from '../../helpers/tools.ts';
-import { listNeeds, loadFunctions, runShell } from '../shell.ts';
-
-const SCRIPT = 'redis/restore-fetch.sh';
+import { listNeeds, runShell } from '../shell.ts';
 
 const STOPPED = `scratch_directory
-CONTAINER='' CONFIG=$SCRATCH_DIRECTORY/redis.conf
-printf 'include "%s"\\n%s' "$CONFIG.more" "$OWN" >"$CONFIG"
+CONFIG=$SCRATCH_DIRECTORY/redis.conf
+printf 'include "%s"\\n%s' "$CONFIG.m*" "$OWN" >"$CONFIG"
 echo "$INCLUDED" >"$CONFIG.more"
-start_command() { echo "redis-server $CONFIG $ARGUMENTS"; }`;
+run_python restore.check "redis-server $CONFIG $ARGUMENTS"`;
+
+const CHECK = `def check(command_line):
+    unit = __import__("service").Unit("redis.service")
+    unit.properties = {"ExecStart": f"argv[]={command_line} ; ", "WorkingDirectory": ""}
+    require_usual_files(read_settings(unit))`;
 
 function check(settings: { OWN?: string; INCLUDED?: string; ARGUMENTS?: string }) {
-  return runShell(`${loadFunctions(SCRIPT)}\n${STOPPED}\nrequire_usual_files`, {
-    needs: listNeeds(SCRIPT),
+  return runShell(STOPPED, {
+    needs: listNeeds('redis/restore-stop.sh'),
     module: 'redis',
     inputs: { HOST: 'redis-01', OWN: '', INCLUDED: '', ARGUMENTS: '', ...settings },
+    python: { 'restore.py': CHECK },
   });
 }
 

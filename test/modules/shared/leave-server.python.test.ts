@@ -1,14 +1,12 @@
 import { expect, it } from '@jest/globals';
 import { describeWithPython } from '../../helpers/tools.ts';
 import { listNeeds, loadFunctions, runShell } from '../shell.ts';
+import { fakeHost } from './fake-host.ts';
 
 describeWithPython()('the reboot of a node in a container', () => {
   /** Plans it. Docker reports this for `--rm`, and the container runs this command. */
   function planReboot(isAutoRemoved: boolean, command: string) {
     const body = `${loadFunctions('shared/leave-server.sh')}
-      find_listener() { RUNTIME=docker SERVICE=mariadb CONTAINER=mariadb; }
-      inspect_container() { echo ${isAutoRemoved}; }
-      galera_settings() { echo ${command}; }
       node_serves() { false; }
       main`;
     const inputs = {
@@ -20,7 +18,15 @@ describeWithPython()('the reboot of a node in a container', () => {
       ADDRESS: '10.0.0.170',
       SERVER_ADDRESSES: ['10.0.0.170'],
     };
-    return runShell(body, { mode: 'check', module: 'mariadb', needs: listNeeds('mariadb/leave-server.sh'), inputs });
+    const id = 'a'.repeat(64);
+    const container = { Name: '/mariadb', Args: command.split(' '), HostConfig: { AutoRemove: isAutoRemoved } };
+    const python = fakeHost({
+      listeners: [[3306, 'mariadbd', 4711]],
+      processes: { 4711: [`/system.slice/docker-${id}.scope`] },
+      containers: { [id]: container, mariadb: container },
+    });
+    const needs = listNeeds('mariadb/leave-server.sh');
+    return runShell(body, { mode: 'check', module: 'mariadb', needs, inputs, python });
   }
 
   it('is refused if it would delete the container', async () => {

@@ -2,9 +2,11 @@ import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
+import { fakeHost, type FakeHost } from './fake-host.ts';
 
-describe('the volumes of a data directory', () => {
+describeWithPython()('the volumes of a data directory', () => {
   let root: string;
 
   beforeEach(() => {
@@ -16,13 +18,15 @@ describe('the volumes of a data directory', () => {
   });
 
   /** Only the root and /usr are mounted. `ROOT` stands for the test's directory. */
-  function run(fstab: string, body: string) {
+  function run(fstab: string, body: string, host: FakeHost = {}, python = '') {
     writeFileSync(join(root, 'fstab'), fstab.replaceAll('ROOT', root));
-    const host =
-      'FSTAB=ROOT/fstab MOUNT_UNITS=ROOT HOSTNAME=db-01.keybuzz.io; mountpoint() { [[ $2 == / || $2 == /usr ]]; }';
-    return runShell(`${host}\n${body}`.replaceAll('ROOT', root), {
-      mode: 'check',
-      needs: ['lib.sh', 'system.sh', 'preflight.sh', 'services.sh'],
+    const volumes = `FSTAB, MOUNT_UNITS = "${root}/fstab", "${root}"
+os.uname = lambda: os.uname_result(["", "db-01.keybuzz.io", "", "", ""])
+def read_mounts(): return {"/": ["ext4", "rw"], "/usr": ["ext4", "rw"]}
+${python}`;
+    return runShell(body.replaceAll('ROOT', root), {
+      needs: ['lib.sh', 'services.sh'],
+      python: { ...fakeHost(host), 'volumes.py': volumes },
     });
   }
 
@@ -61,80 +65,82 @@ describe('the volumes of a data directory', () => {
 
   it('makes a unit depend on the volumes that systemd would not find: behind a link, and below the directory', async () => {
     const fstab = '/dev/sdb1 /data ext4 nofail\n/dev/sdc1 /data/pg/my\\040wal ext4 nofail\n';
-    const { output } = await run(fstab, 'mount_dependency ROOT/link/pg');
+    const { output } = await run(fstab, 'run_python volumes.list_unit_lines ROOT/link/pg');
     expect(output).toContain('RequiresMountsFor=/data/pg\nRequiresMountsFor="/data/pg/my wal"\n');
   });
 
   it('makes a unit depend on the volume that a bind mount comes from', async () => {
     const fstab = '/dev/sdb1 /mnt/volume ext4 nofail\n/mnt/volume/redis /data none bind\n';
-    expect((await run(fstab, 'mount_dependency /data')).output).toContain('RequiresMountsFor=/mnt/volume\n');
+    expect((await run(fstab, 'run_python volumes.list_unit_lines /data')).output).toContain(
+      'RequiresMountsFor=/mnt/volume\n',
+    );
   });
 
   describe('of a service', () => {
     const FSTAB = '/dev/sr0 /cdrom auto noauto\nnas:/ /backup nfs defaults\n/dev/sdb1 /data ext4 nofail\n';
-    const host = `
-      ADOPTED_SERVICES=ROOT/adopted; printf '3306 systemd own.service\\n6379 docker cache\\n' >ROOT/adopted
-      systemctl() { if [[ $* == *RequiresMountsFor*ours.service ]]; then echo /run/ours /data/ours; fi; }
-      docker_runs() { false; }; unit_is() { false; }; require_rejoin() { :; }
-      control_service() { echo started; }`;
-    const container = (source: string) =>
-      `RUNTIME=docker SERVICE=cache CONTAINER=cache; container_mounts() { echo /in ${source}; }`;
+    const adopted: FakeHost = { adopted: { 3306: ['systemd', 'own.service'], 6379: ['docker', 'cache'] } };
+    const stopped = { ...adopted, unit: { ActiveState: 'inactive' } };
+    const mounting = (Source: string) => ({
+      ...adopted,
+      containers: { cache: { Mounts: [{ Destination: '/in', Source }] } },
+    });
+    const REPORT = `def report(identity): report_service_disks(__import__("discovery").recall_service(identity))`;
+    const report = (identity: string) => `use_service '${identity}'; run_python volumes.report "$SERVICE_IDENTITY"`;
 
     it('keep a running adopted unit from being stopped, but only alert if it uses them', async () => {
-      const running = 'RUNTIME=systemd SERVICE=own.service; unit_is() { true; }; unit_processes() { :; }';
-      const { facts, exitCode } = await run(FSTAB, `${host}; ${running}; report_service_volumes; require_stoppable`);
+      const running = { ...adopted, unit: { ActiveState: 'active' } };
+      const { facts, exitCode } = await run(FSTAB, `${report('systemd|own.service|')}; service_stop`, running, REPORT);
       expect([facts['disk.unmounted'], exitCode]).toEqual([undefined, 69]);
     });
 
-    it.each([
-      ['a unit of ours', 'RUNTIME=systemd SERVICE=ours.service', '/data'],
-      ['an adopted unit', 'RUNTIME=systemd SERVICE=own.service', '/data'],
-      ['a container with a bind mount there', container('/data/cache'), '/data'],
-      ['an adopted container while Docker is down', 'RUNTIME=docker SERVICE=cache CONTAINER=cache', '/data'],
-      ['a container with its data elsewhere', container('/usr/cache'), undefined],
-      ['a unit without data', 'RUNTIME=systemd SERVICE=haproxy.service', undefined],
-    ])('decide whether %s is reported, restarted and recovered', async (_, service, point) => {
-      for (const start of ['service_restart', 'STARTED=0; start_if_stopped']) {
-        const { facts, output } = await run(FSTAB, `${host}; ${service}; report_service_volumes; ${start}`);
-        expect([facts['disk.unmounted'], output.includes('started')]).toEqual([point, point === undefined]);
-      }
+    it.each<[string, string, FakeHost, string?]>([
+      ['a unit of ours', 'systemd|ours.service|', { unit: { RequiresMountsFor: '/run/ours /data/ours' } }, '/data'],
+      ['an adopted unit', 'systemd|own.service|', stopped, '/data'],
+      ['a container with a bind mount there', 'docker|cache|cache', mounting('/data/cache'), '/data'],
+      ['a container with its data elsewhere', 'docker|cache|cache', mounting('/usr/cache'), undefined],
+      ['a container that mounts the root', 'docker|cache|cache', mounting('/'), undefined],
+      ['a unit without data', 'systemd|haproxy.service|', stopped, undefined],
+    ])('decide whether %s is reported and may start', async (_, identity, host, point) => {
+      const { facts, exitCode } = await run(FSTAB, `${report(identity)}; tell_service require_startable`, host, REPORT);
+      expect([facts['disk.unmounted'], exitCode]).toEqual([point, point === undefined ? 0 : 69]);
+    });
+
+    it('all count for an adopted container while Docker is down', async () => {
+      const { facts } = await run(FSTAB, `use_service 'docker|cache|cache'; tell_service require_startable`, adopted);
+      expect(facts.reason).toContain('/data is not mounted');
     });
   });
 
   it.each([
-    ['', 'own.service /mnt/volume-1'],
-    ['"mnt-volume\\\\x2d1.mount" -.mount', undefined],
-  ])('says whether a unit that requires %j would start without its volume', async (required, optional) => {
-    const { facts } = await run(
-      '/dev/sdb1 /mnt/volume-1 ext4 nofail\n',
-      `systemctl() { [[ $* == *Requires* ]] && printf '%s\\n' '${required}'; }
-      systemd-escape() { printf '%s' 'mnt-volume\\x2d1'; }; service_paths() { :; }
-      RUNTIME=systemd SERVICE=own.service; report_service_volumes /mnt/volume-1/redis`,
-    );
-    expect(facts['disk.optional']).toBe(optional);
+    ['', 0],
+    ['"mnt-volume\\\\x2d1.mount" -.mount', 1],
+  ])('says whether a unit that requires %j would start without its volume', async (required, exitCode) => {
+    const programs = `ANSWERS = {"--path": r"mnt-volume\\x2d1", "show": r'${required}'}
+def run(program, first, *rest): return ANSWERS.get(first)`;
+    const ran = await run('', 'run_python volumes.is_optional /mnt/volume-1 own.service', {}, programs);
+    expect(ran).toMatchObject({ exitCode, output: '' });
   });
 
   it.each([
-    ['ext4 rw,errors=remount-ro', undefined],
-    ['ext4 ro,relatime', '/usr'],
-    ['ext4 rw,emergency_ro', '/usr'],
-    ['autofs rw\next4 ro', '/usr'],
-  ])('knows whether %j is read-only', async (mounts, path) => {
-    const ran = await run(
-      '',
-      `findmnt() { echo '${mounts}'; }; report_data_disks /usr/redis; require_mount /usr/redis`,
-    );
+    ['rw,errors=remount-ro', undefined],
+    ['ro,relatime', '/usr'],
+    ['rw,emergency_ro', '/usr'],
+  ])('knows whether %j is read-only', async (options, path) => {
+    const mounts = `def read_mounts(): return {"/": "ext4,${options}".split(",")}`;
+    const ran = await run('', 'report_data_disks /usr/redis; require_mount /usr/redis', {}, mounts);
     expect([ran.facts['disk.read-only'], ran.exitCode]).toEqual([path, path === undefined ? 0 : 69]);
     expect(ran.facts['disk.used']).toMatch(/^\d+$/);
   });
 
   it.each([
-    ['room in its last percent', '100% 9 9000 900 100%', '100', undefined],
-    ['no space', '4% 900 9000 12 100%', '4', 'yes'],
-    ['no inodes left', '100% 0 900 900 50%', '100', 'yes'],
-    ['no limit on inodes', '- 0 900 900 50%', '0', undefined],
-  ])('knows whether a disk with %s takes writes', async (_, usage, inodes, exhausted) => {
-    const { facts } = await run('', `df() { echo '${usage} /'; }; report_data_disks /usr`);
-    expect([facts['disk.inodes-used'], facts['disk.exhausted']]).toEqual([inodes, exhausted]);
+    ['room in its last percent', 900, 9000, 9, '100', undefined],
+    ['no space', 12, 1000, 960, '4', 'yes'],
+    ['no inodes left', 900, 1000, 0, '100', 'yes'],
+    ['no limit on inodes', 900, 0, 0, '0', undefined],
+  ])('knows whether a disk with %s takes writes', async (...[, kib, inodes, freeInodes, used, exhausted]) => {
+    const fields = [1024, 1024, 9000, kib, kib, inodes, freeInodes, freeInodes, 0, 255];
+    const disk = `os.statvfs = lambda path: os.statvfs_result([${fields.join()}])`;
+    const { facts } = await run('', 'report_data_disks /usr', {}, disk);
+    expect([facts['disk.inodes-used'], facts['disk.exhausted']]).toEqual([used, exhausted]);
   });
 });

@@ -21,6 +21,24 @@ describeWithPython()('Python in a script', () => {
     expect(await runWith(python, 'run_python own.main -c <<<ü')).toMatchObject({ output: '-c ü\n', exitCode: 3 });
   });
 
+  it.each([
+    ['True', '', 0],
+    ['False', '', 1],
+    ['None', '', 0],
+    ['0', '0\n', 0],
+    ['["a", "b"]', 'a\nb\n', 0],
+  ])('passes the result %s to the shell', async (result, output, exitCode) => {
+    expect(await runWith(`def main(): return ${result}`, 'run_python own.main')).toMatchObject({ output, exitCode });
+  });
+
+  it('compiles a file once, and again if its text has changed', async () => {
+    const body = `scratch_directory; PYTHON_CACHE=$SCRATCH_DIRECTORY
+      run_python own.main; before=$(stat -c %i "$PYTHON_CACHE"/own.py.*)
+      run_python own.main; [[ $(stat -c %i "$PYTHON_CACHE"/own.py.*) == "$before" ]]
+      PYTHON_FILES[own.py]=\${1/old/new}; run_python own.main`;
+    expect(await runWith('def main(): print("old")', body)).toMatchObject({ output: 'old\nold\nnew\n', exitCode: 0 });
+  });
+
   it('gets the secrets, but neither as an argument nor in the environment', async () => {
     const python = `import json\nfrom script import SECRETS
 def main(): print(json.dumps([SECRETS, [open("/proc/self/" + name).read() for name in ("cmdline", "environ")]]))`;

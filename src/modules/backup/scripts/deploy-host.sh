@@ -11,9 +11,9 @@ preflight() {
   if ! grep -qx 'VERSION_CODENAME=trixie' /etc/os-release; then
     refuse "The backup host needs Debian 13, for its Barman and restic." "Install Debian 13 on $HOST, then try again."
   fi
-  require_port 8000 "$RECEIVER_UNIT"
+  require_ports "$RECEIVER_UNIT" 8000
   require_mount "$VOLUME"
-  if [[ $(read_file_state /etc/default/restic-rest-server restic-rest-server '^# Written by keybuzz') == foreign ]]; then
+  if [[ $(read_file_state /etc/default/restic-rest-server restic-rest-server) == foreign ]]; then
     refuse "/etc/default/restic-rest-server was not written by KeyBuzz." "Move it away, then try again."
   fi
 }

@@ -8,7 +8,6 @@ main() {
   { echo "$RECEIVER_UNIT" && list_units; } | report_stopped
   report_outdated
   report_data_disks "$VOLUME"
-  report_volumes "$VOLUME"
   run_python commands.report_status
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh docker.sh published-ports.sh
+# needs: lib.sh system.sh preflight.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh docker.sh published-ports.sh disks.py
 #
 # Purpose: report the settings in effect on this host, for the worker to assess.
 # Changes: files in /run with apt's last answer and the disks' history.
@@ -22,12 +22,8 @@ report_security_services() {
 }
 
 report_swap() {
-  local type entries=0
   if in_container; then fact swap.on container; else fact swap.on "$(swaps_on | wc -l)"; fi
-  while read -r _ type _; do
-    if [[ $type == swap ]]; then entries=$((entries + 1)); fi
-  done < <(fstab_entries)
-  fact swap.fstab "$entries"
+  fact swap.fstab "$({ grep -sE "$SWAP_ENTRY" "$FSTAB" || true; } | wc -l)"
 }
 
 report_memory() {
@@ -99,57 +95,6 @@ report_reboot() {
   else
     fact reboot no
   fi
-}
-
-# CDs, snaps and other images: always full, and never writable.
-IMAGE_TYPES=(iso9660 udf squashfs erofs cramfs fuse.snapfuse fuse.squashfuse fuse.squashfuse_ll fuse.fuseiso)
-
-is_system_mount() { [[ $1/ == /@(run|dev|sys|proc)/* ]]; }
-
-# find_read_only: sets READ_ONLY[mount point] to `disk`, or to `mount` where the disk may be written through another mount.
-declare -A READ_ONLY=()
-find_read_only() {
-  local point type mount_options disk_options
-  while read -r point type mount_options disk_options; do
-    if ! is_read_only "$mount_options,$disk_options" || is_system_mount "$point" || [[ " ${IMAGE_TYPES[*]} " == *" $type "* ]]; then continue; fi
-    if is_read_only "$disk_options"; then READ_ONLY[${point@E}]=disk; else READ_ONLY[${point@E}]=mount; fi
-  done < <(findmnt --uniq -rn -o TARGET,FSTYPE,VFS-OPTIONS,FS-OPTIONS)
-}
-
-# report_read_only: names a file system that should be writable but is not: the root, or one that /etc/fstab has without `ro`.
-report_read_only() {
-  local point options
-  if ((${#READ_ONLY[@]} == 0)); then return 0; fi
-  while read -r point _ _ options; do
-    if [[ $point != /* ]] || is_read_only "$options"; then continue; fi
-    point=$(resolve_path "$point")
-    if [[ -n ${READ_ONLY[$point]:-} ]]; then fact disk.read-only "$point"; fi
-  done < <(fstab_entries)
-  if [[ -n ${READ_ONLY[/]:-} ]]; then fact disk.read-only /; fi
-}
-
-# fullest [-i]: prints `<percent> <mount point>` of the fullest writable file system, by space or by inodes.
-fullest() {
-  local line type percent used point most=-1 result=''
-  local -a excluded=()
-  for type in devtmpfs "${IMAGE_TYPES[@]}"; do excluded+=(-x "$type"); done
-  while read -r line; do
-    # Both the device and the mount point may have blanks.
-    percent=${line%%'% /'*} point=/${line#*'% /'}
-    if [[ ${READ_ONLY[$point]:-} == disk ]] || is_system_mount "$point"; then continue; fi
-    used=$(number "${percent##* }") || continue
-    if ((used > most)); then most=$used result="$used $point"; fi
-  done < <(df -P -l "${excluded[@]}" "$@" 2>/dev/null)
-  printf '%s\n' "$result"
-}
-
-report_disks() {
-  find_read_only
-  report_read_only
-  report_volumes "$(docker_data)"
-  fact disk "$(fullest)"
-  fact disk.inodes "$(fullest -i)"
-  report_forecast "$(df -Pk -l -t ext4 -t xfs -t btrfs -t zfs 2>/dev/null || true)"
 }
 
 # days_since <path>...: prints the whole days since the newest of them was written; -1 when none exists.
@@ -226,7 +171,7 @@ main() {
   report_clock
   report_kernel
   report_reboot
-  report_disks
+  run_python disks.report "$(docker_data)"
   report_updates
 }
 

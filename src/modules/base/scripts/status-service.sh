@@ -6,7 +6,7 @@
 
 has_trace() {
   case $1 in
-    /*) [[ -e $1 ]] && ! removed_data_in "$1" >/dev/null ;;
+    /*) [[ -e $1 ]] && ! compgen -G "$1/removed-[0-9]*T[0-9]*Z" >/dev/null ;;
     *.service) systemctl --quiet is-enabled "$1" 2>/dev/null ;;
     */*/*) [[ $DISTRIBUTION != none ]] && may_have "$1" ;;
     *) listens "$1" ;;

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh services.sh artifact.sh kubectl.sh k3s.sh install.sh
 #
-# Purpose: make this host a master: a K3s server with embedded etcd. SEED bootstraps the cluster, once, when no other
-#          master runs.
+# Purpose: make this host a master: a K3s server with embedded etcd.
+# Inputs: PARTNER, the address of the master that the worker has chosen. A master without data joins PARTNER's cluster. If that
+#         master is PARTNER itself, it starts a new cluster. PARTNER is empty if no master is running but a cluster may exist.
 # Secrets: SERVER_TOKEN AGENT_TOKEN
 # Changes: see the module's README.md. Starts K3s if it is stopped; never restarts it.
 
@@ -37,9 +38,8 @@ END
 }
 
 # preflight_cluster: sets JOIN_LINE, the line of the configuration that bootstraps or joins the cluster. A master that has data
-# keeps its line. Refuses when no master runs and one is unreachable: it could have the cluster's data.
+# keeps its line.
 preflight_cluster() {
-  local member running='' unreachable=''
   JOIN_LINE=''
   if [[ -d $K3S_DATA/server/db && $(read_config_state) == ours ]]; then
     JOIN_LINE=$(grep -E '^(cluster-init|server):' "$K3S_FILE" || true)
@@ -49,26 +49,17 @@ preflight_cluster() {
     refuse "$K3S_DATA has data of a K3s server that KeyBuzz did not deploy." \
       "Stop $K3S_UNIT and move the directory away, then try again."
   fi
-  for member in "${SERVERS[@]}"; do
-    if [[ $member == "$HOST="* ]]; then continue; fi
-    case $(port_state "${member#*=}" "$API_PORT") in
-      open) running=${running:-${member#*=}} ;;
-      closed) ;;
-      *) unreachable+=" ${member%%=*}" ;;
-    esac
-  done
-  if [[ -n $running ]]; then
-    JOIN_LINE="server: https://$running:$API_PORT"
-  elif [[ -n $unreachable ]]; then
-    refuse "Masters that may already have a cluster are unreachable:$unreachable." \
+  if [[ -z $PARTNER ]]; then
+    refuse "$HOST has no data and no cluster to join: the other masters are stopped or unreachable." \
       "Bring them back, then try again."
-  elif [[ $HOST == "$SEED" ]]; then
+  elif [[ $PARTNER == "$ADDRESS" ]]; then
+    run_python system.require_alone "$API_PORT" "$ADDRESS" "${SERVER_ADDRESSES[@]}"
     JOIN_LINE='cluster-init: true'
-  elif applying; then
-    refuse "No master is running yet, and the cluster must start on $SEED." "Deploy $SEED first."
+  # During the preview of a new cluster, the partner doesn't run yet.
+  elif applying && [[ $(port_state "$PARTNER" "$API_PORT") != open ]]; then
+    refuse "The master $PARTNER is not running, so $HOST can't join its cluster." "Resume the run to get a new plan."
   else
-    # The seed will run by the time this host is deployed.
-    JOIN_LINE="server: https://${SERVER_ADDRESSES[0]}:$API_PORT"
+    JOIN_LINE="server: https://$PARTNER:$API_PORT"
   fi
 }
 

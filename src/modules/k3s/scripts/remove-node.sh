@@ -25,7 +25,7 @@ kill_containers() {
 
 main() {
   local file
-  if [[ $(read_config_state) == foreign || ($(read_config_state) == absent && -n $(list_listeners "$API_PORT")) ]]; then
+  if ! is_ours "$K3S_FILE" && { [[ -e $K3S_FILE ]] || listens "$API_PORT"; }; then
     refuse "K3s on this host was not deployed by KeyBuzz." "Uninstall it by hand."
   fi
   stop_for_good "$K3S_UNIT"

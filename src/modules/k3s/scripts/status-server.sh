@@ -78,14 +78,13 @@ main() {
   report_later_restart "$K3S_UNIT"
   report_etcd
   if [[ $DISTRIBUTION == kubeadm ]]; then
-    report_volumes /var/lib/etcd /var/lib/kubelet
     report_data_disks /var/lib/etcd /var/lib/kubelet
     fact_if_set cert.days "$(cert_days /etc/kubernetes/pki/{,etcd/}*.crt /etc/kubernetes/{admin,controller-manager,scheduler}.conf)"
   else
     data=$(find_k3s_data)
-    report_volumes "$data"
     report_data_disks "$data"
     fact_if_set cert.days "$(cert_days "$data"/server/tls/{,etcd/}*.crt)"
+    if [[ -d $data/server/db ]]; then fact has-data yes; fi
     fact snapshot.hours "$(snapshot_hours "$data")"
     # K3s reaches SQLite and external databases through kine.
     if [[ -S $data/server/kine.sock && ! -d $data/server/db/etcd/member ]]; then fact datastore other; fi

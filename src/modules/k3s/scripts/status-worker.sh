@@ -10,7 +10,6 @@ main() {
   local data=/var/lib/kubelet
   if [[ ! -e /etc/kubernetes/kubelet.conf ]]; then data=$(find_k3s_data); fi
   report_data_disks "$data"
-  report_volumes "$data"
   report_later_restart "$AGENT_UNIT"
   run_python worker_status.report "kubelet=127.0.0.1:$KUBELET_HEALTH_PORT" "ingress.http=$ADDRESS:80" "ingress.health=$ADDRESS:10254"
   if tls_answers "$ADDRESS"; then fact ingress.tls yes; else fact ingress.tls no; fi

@@ -7,7 +7,7 @@
 
 main() {
   local program version defaults plugins charsets
-  if ! find_listener "$MARIADB_PORT" || ! program=$(in_service sh -c 'command -v mariadbd'); then
+  if ! find_service "$MARIADB_PORT" || ! program=$(in_service sh -c 'command -v mariadbd'); then
     refuse "MariaDB is not running on $HOST." "Start it, or add $SOURCE to backup.exclude in platform.yaml."
   fi
   version=$(in_service mariadbd --version | sed -nE '1s/.* Ver ([0-9]{1,3}\.[0-9]{1,3})\..*/\1/p')

@@ -12,7 +12,7 @@ UPGRADE_SECONDS=240
 
 # After a copy (SST), Debian's start script runs mariadb-upgrade in the background. The upgrade alters the tables of users, and
 # deadlocks with a CREATE USER that Galera applies at the same moment.
-is_upgraded() { ! process_runs --exact debian-start; }
+is_upgraded() { ! run_python system.is_running debian-start; }
 
 main() {
   local action

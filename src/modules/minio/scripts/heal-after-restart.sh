@@ -8,11 +8,7 @@
 # Changes: objects get their missing parts; a record in /run.
 
 # is_minio <name of a unit or container, in any case>
-is_minio() {
-  local name=${1,,}
-  find_service "$API_PORT" "$MINIO_UNIT"
-  [[ ${name%.service}.service == "${SERVICE,,}" || $name == "${CONTAINER,,}" ]]
-}
+is_minio() { find_service "$API_PORT" "$MINIO_UNIT" && service_has_name "$1"; }
 
 is_live() { [[ $(minio_health "$1" live) == 200 ]]; }
 

@@ -26,47 +26,22 @@ ETCD_BCRYPT_COST=4
 END
 }
 
-# was_member: another member already lists this host.
-was_member() {
-  local address reply
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $address == "$ADDRESS" ]]; then continue; fi
-    reply=$(etcd_ask "$address" /v3/cluster/member/list <<<'{}') || continue
-    if [[ $reply == *"http://$ADDRESS:$ETCD_PORT"* ]]; then return 0; fi
-  done
-  return 1
-}
-
-# find_peer: sets PEER to another node, if both others are part of a working cluster.
-find_peer() {
-  local address found
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $address == "$ADDRESS" ]]; then continue; fi
-    etcd_healthy "$address" && password_works "$address" root ETCD_ROOT_PASSWORD || return 1
-    found=$address
-  done
-  PEER=$found
-}
-
 preflight() {
-  local port
   require_host "$ADDRESS"
   require_plain ETCD_PASSWORD ETCD_ROOT_PASSWORD
   require_unit "$ETCD_UNIT"
-  for port in "$ETCD_PORT" "$ETCD_PEER_PORT"; do require_port "$port" "$ETCD_UNIT"; done
+  require_ports "$ETCD_UNIT" "$ETCD_PORT" "$ETCD_PEER_PORT"
   require_space "$ETCD_DATA" 1024
   require_mount "$ETCD_DATA"
-  if [[ $(read_file_state "$ETCD_FILE" etcd-server '^# Written by keybuzz') == foreign ]]; then
+  if [[ $(read_file_state "$ETCD_FILE" etcd-server) == foreign ]]; then
     refuse "$ETCD_FILE was not written by KeyBuzz." \
       "A host can't run another etcd beside Patroni's: move that one to another host."
   fi
   require_same_cluster "$ETCD_FILE" ETCD_INITIAL_CLUSTER_TOKEN=
   require_same_cluster "$PATRONI_FILE" 'scope: '
-  # A member that lost its data could vote twice.
-  if [[ ! -d $ETCD_DATA/member/wal ]] && ! find_peer && was_member; then
-    refuse "$HOST is already part of the etcd cluster, but its data in $ETCD_DATA is gone." \
-      "It can only rejoin while etcd is healthy on both other nodes. Bring those back, then try again."
-  fi
+  if [[ -d $ETCD_DATA/member/wal ]]; then return 0; fi
+  PEER=$(run_python etcd_admin.find_peer "$ETCD_PORT")
+  if [[ -z $PEER ]]; then run_python etcd_admin.require_new_member "$ETCD_PORT"; fi
 }
 
 # rejoin: gives this node a new identity in the cluster, and lets its next start join with that.

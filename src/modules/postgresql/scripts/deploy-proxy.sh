@@ -81,8 +81,8 @@ preflight_database() {
 
 preflight_pooler() {
   require_unit "$POOLER_UNIT"
-  require_port "$POOLER_PORT" "$POOLER_UNIT"
-  if [[ $(read_file_state "$POOLER_FILE" pgbouncer '^; Written by keybuzz') == foreign ]]; then
+  require_ports "$POOLER_UNIT" "$POOLER_PORT"
+  if [[ $(read_file_state "$POOLER_FILE" pgbouncer) == foreign ]]; then
     refuse "$POOLER_FILE was not written by KeyBuzz." "Move the file away, then try again."
   fi
   preflight_database

@@ -15,7 +15,7 @@ no_cluster() { printf '# Written by keybuzz: clusters are made by Patroni.\ncrea
 
 preflight_data() {
   if [[ -e $RESTORE_FILE ]]; then refuse "A restore is unfinished on $HOST." "See status postgresql."; fi
-  PATRONI_STATE=$(read_file_state "$PATRONI_FILE" patroni '^# Written by keybuzz')
+  PATRONI_STATE=$(read_file_state "$PATRONI_FILE" patroni)
   if [[ $PATRONI_STATE == foreign ]]; then
     refuse_run "$PATRONI_FILE was not written by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To deploy it with KeyBuzz, move the file away."
@@ -29,12 +29,12 @@ preflight_data() {
 }
 
 preflight() {
-  local port ports=("$POSTGRES_PORT" "$PATRONI_PORT")
+  local ports=("$POSTGRES_PORT" "$PATRONI_PORT")
   require_host "$ADDRESS"
   require_plain POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
   require_unit "$PATRONI_UNIT"
   if [[ $USED_STORE == raft ]]; then ports+=("$RAFT_PORT"); fi
-  for port in "${ports[@]}"; do require_port "$port" "$PATRONI_UNIT"; done
+  require_ports "$PATRONI_UNIT" "${ports[@]}"
   require_space "$POSTGRES_DATA" 1024
   require_mount "$POSTGRES_DATA"
   require_mount "$RAFT_DATA"
@@ -62,22 +62,13 @@ deploy_patroni() {
   ensure_service "$PATRONI_UNIT"
 }
 
-# majority_responds: enough nodes run to elect a primary.
-majority_responds() {
-  local address count=0
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if patroni_responds "$address"; then count=$((count + 1)); fi
-  done
-  ((2 * count > ${#SERVER_ADDRESSES[@]}))
-}
-
 # Without a majority there is no primary to follow yet. The next node's deploy waits for one, and the final checks
 # verify it.
 await_role() {
   if ! wait_for 60 patroni_responds "$ADDRESS"; then
     fail "Patroni is not responding 60 s after its start." "See journalctl -u $PATRONI_UNIT on the host."
   fi
-  if ! majority_responds; then
+  if ! run_python rest_api.has_majority; then
     fact waits-for "a majority of the nodes"
     return 0
   fi

@@ -5,13 +5,6 @@
 # Secrets: POSTGRES_PASSWORD PATRONI_PASSWORD
 # Changes: Patroni's dynamic setting `pause`, which migrate-resume.sh resets.
 
-all_paused() {
-  local address
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $(status_field "$address" pause) != true ]]; then return 1; fi
-  done
-}
-
 main() {
   require_ours
   if ! is_primary_here || [[ $(read_store) == etcd3 ]]; then return 0; fi
@@ -22,7 +15,7 @@ main() {
   change setting patroni:pause "true, until all nodes use etcd"
   if ! applying; then return 0; fi
   set_setting "{\"pause\": true, \"$MIGRATION\": \"pausing\"}"
-  if ! wait_for 60 all_paused; then
+  if ! wait_for 60 run_python rest_api.are_all_paused; then
     fail "Patroni is not paused on every node after 60 s." "See not-paused in status postgresql."
   fi
 }

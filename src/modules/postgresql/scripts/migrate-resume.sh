@@ -9,14 +9,7 @@
 is_resumed() { [[ -n $(status_field "$ADDRESS" state) && $(status_field "$ADDRESS" pause) != true ]]; }
 patroni_answers() { [[ -n $(status_field "$ADDRESS" state) ]]; }
 # others_left_raft: then a node still in RAFT must stay paused; with a majority there it would elect a second primary.
-others_left_raft() {
-  local address
-  if [[ $(read_setting "$MIGRATION") == moved ]]; then return 0; fi
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $address != "$ADDRESS" ]] && has_left_raft "$address"; then return 0; fi
-  done
-  return 1
-}
+others_left_raft() { [[ $(read_setting "$MIGRATION") == moved ]] || run_python rest_api.has_other_left_raft "$RAFT_PORT"; }
 # store_is_reachable: Patroni can read its settings from it.
 store_is_reachable() { [[ -n $(read_setting ttl) ]]; }
 try_resume() {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh patroni-file.sh patroni.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh patroni-file.sh raft.py
 #
 # Purpose: start this host's replica with an empty data directory, so that Patroni copies the primary's data. Patroni's own
 #          reinit would delete the old data.
@@ -32,19 +32,13 @@ require_one_directory() {
   done
 }
 
-# require_room: for the copy beside the old data. A volume that is the data directory must be empty, so the old data leaves it.
+# require_room: for the copy beside the old data.
 require_room() {
-  local new old
+  local bytes
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
-  new=$(number "$(ask_primary 'select ceil(sum(pg_database_size(oid)) * 1.1 / 1048576) from pg_database')") ||
+  bytes=$(number "$(ask_primary 'select ceil(sum(pg_database_size(oid)) * 1.1) from pg_database')") ||
     refuse "The primary did not report its size to $HOST." "See status postgresql."
-  if ! is_mounted "$DATA"; then
-    require_space "$DATA" "$new"
-    return 0
-  fi
-  old=$(number "$(du -sm -- "$DATA" | cut -f 1)") || refuse "Can't tell the size of $DATA." "See the log for the cause."
-  require_space "${DATA%/*}" "$old"
-  if ((new > old)); then require_space "$DATA" "$((new - old))"; fi
+  run_python volumes.require_room "$DATA" "$bytes"
 }
 
 # Not move_aside, which keeps a volume's data inside it: Patroni wipes the data directory when a copy fails.
@@ -62,19 +56,17 @@ move_data() {
 main() {
   if ! has_primary || is_primary "$ADDRESS"; then refuse "No other node is the primary." "See status postgresql."; fi
   find_data
-  require_volumes "$DATA"
-  read_file_system "$DATA"
-  if is_read_only "$FS_OPTIONS"; then refuse "The file system of $DATA is read-only." "Remount it, or check its disk."; fi
+  run_python volumes.require_writable "$DATA"
   require_one_directory
   change directory "$DATA" "kept under a new name with the date"
   change service "$SERVICE" restart
   if ! applying; then return 0; fi
   printf '%s\n' "$DATA" >"$REBUILD_FILE"
-  stop_patroni "$PATRONI_PORT" "$RAFT_PORT"
+  run_python raft.stop_patroni "$SERVICE_IDENTITY" "$RAFT_PORT"
   if listens "$POSTGRES_PORT"; then fail "PostgreSQL is still running without Patroni." "Stop it on the host, then resume the run."; fi
   move_data
   report_kept "$DATA.removed-"
-  control_service start
+  tell_service start
   rm -f -- "$REBUILD_FILE" "$RESTORE_FILE"
 }
 

@@ -10,8 +10,8 @@ SOFTWARE="select 'extension ' || name from pg_available_extensions
 
 preflight() {
   local entry
-  require_stoppable
-  require_volumes "$DATA"
+  tell_service require_restartable
+  run_python volumes.require_writable "$DATA"
   for entry in "$DATA" ${RAFT_PATH:+"$RAFT_PATH"}; do
     # The server could name any directory.
     if [[ $OWNER == 0:* || (-e $entry && $(stat -c %u -- "$entry") != "${OWNER%:*}") ]]; then
@@ -21,25 +21,14 @@ preflight() {
   if [[ -L $DATA/pg_wal ]] || has_mount "$DATA/pg_wal"; then
     refuse "$DATA/pg_wal is stored outside the data directory." "Use --copy, then pg_dump."
   fi
-  read_file_system "$(nearest "$DATA")"
-  if is_read_only "$FS_OPTIONS"; then refuse "The file system of $DATA is read-only." "Remount it, or check its disk."; fi
   if [[ $HOST == "$SEED" && -n ${RUNNING_STORE:-} && -n $(patroni_setting tags.nofailover) ]]; then
     refuse "$HOST gets the restored data, but has the tag nofailover." "Remove it from Patroni's file, then try again."
   fi
   require_room 64
 }
 
-# require_room <MiB>: beside the old data. A volume that is the data directory must be empty, so the old data leaves it.
-require_room() {
-  local old
-  if ! is_mounted "$DATA"; then
-    require_space "$DATA" "$1"
-    return 0
-  fi
-  old=$(number "$(du -sm -- "$DATA" | cut -f 1)") || refuse "Can't tell the size of $DATA." "See the log for the cause."
-  require_space "${DATA%/*}" "$((old + $1))"
-  if (($1 > old)); then require_space "$DATA" "$(($1 - old))"; fi
-}
+# require_room <MiB>: for the restored data, which is fetched into a directory beside the old data.
+require_room() { run_python volumes.require_room "$DATA" "$(($1 * 1048576))" "$(($1 * 1048576))"; }
 
 require_fit() {
   local size version

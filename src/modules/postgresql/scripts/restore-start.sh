@@ -74,8 +74,8 @@ main() {
   fi
   if [[ ! -d $DATA/global ]]; then install_data; fi
   rm -df -- "$DATA/.restore" "$DATA/$PLACEHOLDER" "$RESTORE_FILE"
-  control_service start
-  if ! await_primary; then fail_service "start with the restored data"; fi
+  tell_service start
+  if ! await_primary; then tell_service fail "start with the restored data"; fi
 }
 
 main "$@" </dev/null

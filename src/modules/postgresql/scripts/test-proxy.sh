@@ -27,8 +27,8 @@ main() {
   log_in_as "$CLIENT_USER" APP_PASSWORD
   TABLE=keybuzz_probe_${HOST//-/_} VALUE=$(cat /proc/sys/kernel/random/uuid)
   PORTS=("$POSTGRES_PORT") READ_PORT=$REPLICA_PORT
-  if ! run_python proxy.lacks_endpoint pooler; then PORTS+=("$POOLER_PORT"); fi
-  if run_python proxy.lacks_endpoint read; then READ_PORT=$POSTGRES_PORT; fi
+  if ! run_python proxy.is_absent pooler; then PORTS+=("$POOLER_PORT"); fi
+  if run_python proxy.is_absent read; then READ_PORT=$POSTGRES_PORT; fi
   local port primary seconds
   seconds=$(number_input "$WAIT_SECONDS")
 

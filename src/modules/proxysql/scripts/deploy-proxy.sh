@@ -31,11 +31,10 @@ preflight() {
   require_host "$ADDRESS"
   require_plain ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD
   require_unit "$PROXYSQL_UNIT"
-  require_port "$MARIADB_PORT" "$PROXYSQL_UNIT"
-  require_port "$ADMIN_PORT" "$PROXYSQL_UNIT"
+  require_ports "$PROXYSQL_UNIT" "$MARIADB_PORT" "$ADMIN_PORT"
   require_space "$PROXYSQL_DATA" 512
   require_mount "$PROXYSQL_DATA"
-  if [[ $(read_file_state "$PROXYSQL_FILE" proxysql '^# Written by keybuzz') == foreign ]]; then
+  if [[ $(read_file_state "$PROXYSQL_FILE" proxysql) == foreign ]]; then
     refuse_run "ProxySQL on this host was not installed by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To replace it, move $PROXYSQL_FILE and $PROXYSQL_DATA/proxysql.db away, then deploy."
   fi

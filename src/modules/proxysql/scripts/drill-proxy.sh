@@ -11,7 +11,7 @@ main() {
   require_service "$MARIADB_PORT"
   change proxy "$SERVICE" "killed (SIGKILL), started again after the test"
   if ! applying; then return 0; fi
-  keep_stopped
+  tell_service forbid_restart
   read -r start _ </proc/uptime
   service_kill "$MARIADB_PORT"
   if ! wait_for 10 run_python proxy.routes_to_node "$other"; then

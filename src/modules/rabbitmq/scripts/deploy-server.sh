@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh cli.sh
+# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh cli.sh life_cycle.py
 #
-# Purpose: make this host a node of the RabbitMQ cluster. SEED bootstraps the cluster if no other node runs.
+# Purpose: make this host a node of the RabbitMQ cluster.
+# Inputs: PARTNER, the host whose cluster the worker has chosen. A node without data joins that cluster. If that node is PARTNER
+#         itself, it starts a new cluster. PARTNER is empty if too few nodes respond to choose a cluster.
 # Secrets: ERLANG_COOKIE MONITOR_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
 
 PLUGINS_FILE=/etc/rabbitmq/enabled_plugins
-OURS='^# Written by keybuzz'
 # Exists from the start of a join until each queue has a copy on this host.
 JOINING=$RABBITMQ_HOME/joining
 # Exists while a deploy starts a node without data.
@@ -56,7 +57,7 @@ preflight_names() {
 
 preflight_cluster_name() {
   local present
-  if ! grep -qs "$OURS" "$RABBITMQ_FILE"; then return 0; fi
+  if ! is_ours "$RABBITMQ_FILE"; then return 0; fi
   present=$(sed -n 's/^cluster_name = //p' "$RABBITMQ_FILE")
   if [[ -z $present || $present == "$CLUSTER" ]]; then return 0; fi
   refuse "This host belongs to the cluster $present, not $CLUSTER, and a cluster can't be renamed." \
@@ -75,72 +76,32 @@ preflight_vhost() {
     "Set rabbitmq.vhost to $present in platform.yaml."
 }
 
-# preflight_cluster: sets PARTNER to a running node whose cluster this host is to join; empty when there is nothing to
-# join. FORMER_NODE is yes when the cluster still lists this host but its data is gone. UNFINISHED is yes when this node
-# has joined, but the join stopped before each queue had a copy here. An unreachable node might know a cluster, so then
-# a new node refuses.
+# preflight_cluster: sets IS_NEW to yes if this host has no data, and MEMBERSHIP to one of these:
+#   member      the node has nothing to join
+#   stranger    the node has to join the partner's cluster
+#   former      the cluster still lists this host, but its data is gone
+#   unfinished  the node has joined, but the join stopped before each queue had a copy here
 preflight_cluster() {
-  local node silent='' nodes
-  PARTNER='' FORMER_NODE=no UNFINISHED=no
-  RABBITMQ_STATE=$(read_file_state "$RABBITMQ_FILE" rabbitmq-server "$OURS")
-  if [[ $RABBITMQ_STATE == foreign ]]; then
+  if [[ $(read_file_state "$RABBITMQ_FILE" rabbitmq-server) == foreign ]]; then
     refuse_run "$RABBITMQ_FILE is not from KeyBuzz." \
       "Adopt the module, instead of deploying it."
   fi
-  IS_NEW=no
+  IS_NEW=no MEMBERSHIP=member
   if [[ -z $(ls -A -I lost+found "$RABBITMQ_DATA" 2>/dev/null) ]]; then IS_NEW=yes; fi
-  for node in "${SERVERS[@]}"; do
-    if [[ $node == "$HOST="* ]]; then continue; fi
-    ask_api "${node#*=}" '/nodes?columns=name,running'
-    case $API_STATE in
-      answers)
-        nodes=$(run_python cluster.print_nodes <<<"$BODY")
-        if ! grep -qxF -- "$HOST" <<<"$nodes"; then
-          PARTNER=${PARTNER:-${node%%=*}}
-        elif [[ $IS_NEW == no ]]; then
-          PARTNER=''
-          if [[ -e $JOINING ]]; then UNFINISHED=yes; fi
-          return 0
-        else
-          PARTNER=${PARTNER:-${node%%=*}} FORMER_NODE=yes
-        fi
-        ;;
-      stopped) ;;
-      wrong-password)
-        refuse "Wrong password for the user $MONITOR on ${node%%=*}, or the user is missing there." \
-          "Correct MONITOR_PASSWORD in rabbitmq.env on the worker's machine (mode 0600), then try again."
-        ;;
-      *) silent+=" ${node%%=*}" ;;
-    esac
-  done
-  if [[ -n $silent && $IS_NEW == yes ]]; then
-    refuse "These nodes are not responding, so it is unknown whether there is a cluster to join:$silent." \
-      "Bring them back, then try again."
-  fi
-  if [[ -n $PARTNER ]]; then
-    if [[ $IS_NEW == no ]]; then preflight_join; fi
-  elif [[ $IS_NEW == yes && $HOST != "$SEED" ]]; then
-    if applying; then
-      refuse "There is no cluster to join yet, and the first node must be $SEED." "Deploy $SEED first."
-    fi
-    # In a preview: by the time of the deploy, the seed runs.
-    PARTNER=$SEED
-  else
-    preflight_no_cluster
-  fi
-}
-
-# preflight_no_cluster: no other node responds. A reinstalled seed must not start a second cluster beside one that is out of service.
-preflight_no_cluster() {
-  local fix='Type repair rabbitmq to start the nodes with data.'
-  local -a down
-  read -ra down <<<"$(unreachable_nodes)"
-  if ((${#down[@]} < ${#SERVERS[@]})); then
-    if [[ $IS_NEW == yes ]]; then refuse "This host has no data, and the cluster that it must join has paused." "$fix"; fi
-  elif [[ $HOST != "$SEED" && $RABBITMQ_STATE == ours ]]; then
-    # The seed can't see the data of stopped nodes, so they stop the plan.
-    refuse "RabbitMQ is stopped on every node, and this one has data." "$fix"
-  fi
+  if [[ -n $PARTNER && ($PARTNER != "$HOST" || ($IS_NEW == no && -e $JOINING)) ]]; then MEMBERSHIP=$(run_python life_cycle.ask_membership "$PARTNER"); fi
+  case $MEMBERSHIP:$IS_NEW:$PARTNER in
+    member:no:?*) if [[ -e $JOINING ]]; then MEMBERSHIP=unfinished; fi ;;
+    member:yes:) refuse "This host has no data, and it can't join while other nodes are out of service." "See status rabbitmq." ;;
+    member:yes:"$HOST") run_python system.require_alone "$CLUSTER_PORT" "$ADDRESS" "${SERVER_ADDRESSES[@]}" ;;
+    member:yes:*) MEMBERSHIP=former ;;
+    stranger:no:*) preflight_join ;;
+    :*)
+      # During the preview of a new cluster, the partner doesn't run yet.
+      if applying || [[ $IS_NEW == no ]]; then refuse "RabbitMQ on $PARTNER is not responding." "Resume the run to get a new plan."; fi
+      MEMBERSHIP=stranger
+      ;;
+    *) ;;
+  esac
 }
 
 # preflight_join: joining deletes the data of this node, so refuse unless it comes from an unfinished join.
@@ -159,11 +120,10 @@ preflight_cookie() {
 }
 
 preflight() {
-  local port
   require_host "$ADDRESS"
   require_plain ERLANG_COOKIE MONITOR_PASSWORD
   require_unit "$RABBITMQ_UNIT"
-  for port in "$AMQP_PORT" "$API_PORT" "$CLUSTER_PORT"; do require_port "$port" "$RABBITMQ_UNIT"; done
+  require_ports "$RABBITMQ_UNIT" "$AMQP_PORT" "$API_PORT" "$CLUSTER_PORT"
   require_space "$RABBITMQ_DATA" 1536
   require_mount "$RABBITMQ_DATA"
   preflight_names
@@ -188,8 +148,8 @@ deploy_node() {
   with_later_restart "$RABBITMQ_UNIT" ensure_node_files
   ensure_mount_dependency "$RABBITMQ_UNIT" "$RABBITMQ_DATA"
   # Lets the next deploy finish a join that is cut off: the node has no data of its own to lose then.
-  if [[ -n $PARTNER ]] && applying; then touch "$JOINING"; fi
-  if [[ $FORMER_NODE == yes ]]; then forget_former_node; fi
+  if [[ $MEMBERSHIP == @(stranger|former) ]] && applying; then touch "$JOINING"; fi
+  if [[ $MEMBERSHIP == former ]]; then forget_former_node; fi
   if [[ $IS_NEW == yes ]] && applying; then
     SCRATCH+=("$EMPTY_START")
     : >"$EMPTY_START"
@@ -224,28 +184,16 @@ forget_former_node() {
   if applying; then run_cli rabbitmqctl -n "rabbit@$PARTNER" forget_cluster_node "rabbit@$HOST"; fi
 }
 
-# is_in_service: every reachable node sees this node running, and it accepts clients.
-is_in_service() {
-  local address running
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    ask_api "$address" '/nodes?columns=name,running'
-    if [[ $API_STATE != answers ]]; then continue; fi
-    running=$(run_python cluster.print_running <<<"$BODY") || return 1
-    grep -qxF -- "$HOST" <<<"$running" || return 1
-  done
-  listens "$AMQP_PORT"
-}
-
 main() {
   preflight
   progress 1/2 "setting up RabbitMQ"
   deploy_node
-  if [[ -n $PARTNER ]]; then
+  if [[ $MEMBERSHIP == @(stranger|former) ]]; then
     join_cluster
-  elif [[ $UNFINISHED == yes ]]; then
+  elif [[ $MEMBERSHIP == unfinished ]]; then
     finish_join
   fi
-  if applying && ! wait_for 120 is_in_service; then
+  if applying && ! wait_for 120 run_python life_cycle.has_joined; then
     fail "This node is not in service after 120 s, or the others do not see it." \
       "See journalctl -u $RABBITMQ_UNIT and /var/log/rabbitmq on the host."
   fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh start-error.sh rabbitmq.sh haproxy.sh entry.py
+# needs: lib.sh preflight.sh rabbitmq.sh haproxy.sh entry.py status.py
 #
 # Purpose: report whether the applications' user can log in through port 5672 of this HAProxy, and to which cluster.
 # Secrets: APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
@@ -18,12 +18,11 @@ main() {
   if servers=$(haproxy_statistics); then
     fact entry.up "$(haproxy_up "$servers" "$BACKEND")"
     # The statistics don't say how an adopted HAProxy balances.
-    if [[ -f $HAPROXY_FRAGMENTS/$FRAGMENT ]]; then
+    if is_ours "$HAPROXY_FRAGMENTS/$FRAGMENT"; then
       fact_if_set entry.busier "$(list_busier "$servers")"
     fi
-  elif ! listens "$AMQP_PORT"; then
-    find_service "$AMQP_PORT" haproxy.service
-    report_start_error entry 'ALERT.*(parsing \[|cannot bind)'
+  else
+    run_python status.report_stopped_proxy
   fi
 }
 

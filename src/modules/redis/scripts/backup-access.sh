@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh source.sh backup/transfer.sh
+# needs: lib.sh system.sh redis.sh restore.py backup/transfer.sh
 #
 # Purpose: give the backup host the software to run a copy of this Redis. Nothing restarts.
 # Secrets: TRANSFER_PASSWORD
@@ -7,10 +7,11 @@
 
 main() {
   local program version
-  if ! find_listener "$REDIS_PORT"; then
+  if ! find_service "$REDIS_PORT"; then
     refuse "Redis is not running on $HOST." "Start it, or add redis to backup.exclude in platform.yaml."
   fi
-  if ! program=$(in_service sh -c 'command -v redis-server') || ! version=$(read_version) || [[ $version == [0-6].* ]]; then
+  version=$(run_python restore.read_version "$SERVICE_IDENTITY")
+  if ! program=$(in_service sh -c 'command -v redis-server') || [[ $version == @(|[0-6].*) ]]; then
     refuse "$HOST has no redis-server of version 7 or later." "Upgrade it, or add redis to backup.exclude in platform.yaml."
   fi
   ensure_software "redis-$version" "$program"

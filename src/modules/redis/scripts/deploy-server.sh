@@ -96,7 +96,7 @@ preflight_redis() {
   local dir
   find_running Redis
   REDIS_RUNNING=$RUNNING
-  REDIS_STATE=$(read_file_state "$REDIS_SEEDED" redis-server "^$INCLUDE\$")
+  REDIS_STATE=$(read_file_state "$REDIS_SEEDED" redis-server "$INCLUDE\$")
   if [[ $REDIS_RUNNING == yes ]]; then
     dir=${STATE['redis.setting.dir']:-}
     if [[ $dir != "$DATA" ]]; then
@@ -119,7 +119,7 @@ preflight_sentinel() {
   local names
   find_running Sentinel
   SENTINEL_RUNNING=$RUNNING
-  SENTINEL_STATE=$(read_file_state "$SENTINEL_SEEDED" redis-sentinel "^sentinel monitor \"?$CLUSTER\"? ")
+  SENTINEL_STATE=$(read_file_state "$SENTINEL_SEEDED" redis-sentinel "sentinel monitor \"?$CLUSTER\"? ")
   if [[ $SENTINEL_RUNNING == yes ]]; then
     names=${STATE['sentinel.names']:+ ${STATE['sentinel.names']}}
     if [[ "$names " != *" $CLUSTER "* ]]; then
@@ -156,8 +156,8 @@ preflight() {
   require_plain REDIS_PASSWORD SENTINEL_PASSWORD
   require_unit "$REDIS_UNIT"
   require_unit "$SENTINEL_UNIT"
-  require_port "$REDIS_PORT" "$REDIS_UNIT"
-  require_port "$SENTINEL_PORT" "$SENTINEL_UNIT"
+  require_ports "$REDIS_UNIT" "$REDIS_PORT"
+  require_ports "$SENTINEL_UNIT" "$SENTINEL_PORT"
   require_space "$DATA" 512
   require_mount "$DATA"
   survey_node

@@ -1,24 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh proxy.py entry.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh proxy_repair.py entry.sh
 #
 # Purpose: make an adopted HAProxy follow a failover of Redis.
 # Secrets: REDIS_PASSWORD
 # Changes: the backend in HAProxy's file, of which a copy is kept; stops the watcher; restarts or reloads HAProxy.
-
-# The watcher, a shell script, ignores its stop signal.
-# shellcheck disable=SC2034 # used by services.sh
-CONTAINER_STOP_SECONDS=1
-
-# serves_writes <address>: what our health check asks.
-serves_writes() { [[ $(ask_redis "$1" INFO replication) == *role:master?connected_slaves:[1-9]* ]]; }
-
-require_writable_primary() {
-  local member
-  for member; do
-    if serves_writes "${member#*=}" && has_password "${member#*=}" "$REDIS_PORT"; then return 0; fi
-  done
-  refuse "HAProxy would reject all clients: Redis has no primary with a replica and our password." "See status redis."
-}
 
 # validate <text>: with the service's own HAProxy. Its user may not open Docker's stdin by name, hence the pipe.
 validate() {
@@ -27,29 +12,9 @@ validate() {
     if [[ $file == "$ENTRY_FILE" ]]; then file=/dev/stdin; fi
     options+=(-f "$file")
   done
-  if output=$(printf '%s\n' "$1" | service_run 30 sh -c 'cat | haproxy -c "$@"' sh "${options[@]}" 2>&1); then return 0; fi
+  if output=$(printf '%s\n' "$1" | service_run 30 "" sh -c 'cat | haproxy -c "$@"' sh "${options[@]}" 2>&1); then return 0; fi
   show_reply "$(redact "$output" | mask_secrets)"
   refuse "HAProxy rejects $FILE with the new backend." "Check the file with haproxy -c, then try again."
-}
-
-# The watcher replaces the file after each failover. Only its name tells it from a backup that mounts the same directory.
-stop_watchers() {
-  local name source
-  while read -r name _; do
-    if [[ $(inspect_container "$name" '{{.State.Running}} {{.HostConfig.RestartPolicy.Name}}') == 'false no' ]]; then continue; fi
-    while read -r _ source; do
-      if [[ $FILE/ != "$source"/* ]]; then continue; fi
-      (
-        use_container "$name"
-        require_stoppable
-        change service "$SERVICE" "stopped and disabled, as it would rewrite the file"
-        if ! applying; then exit 0; fi
-        if [[ $RUNTIME == docker ]]; then docker update --restart no "$name" >/dev/null; else systemctl --quiet disable "$SERVICE"; fi
-        service_stop
-      )
-      break
-    done < <(CONTAINER=$name container_mounts)
-  done < <(list_containers --all --filter 'name=(redis|sentinel).*watcher')
 }
 
 # open_file: sets OPENED to a path that stays with the file, even if HAProxy puts a link to another file in its place.
@@ -82,12 +47,9 @@ write_in_place() {
   sync -- "$OPENED"
 }
 
-# Only a restart mounts a replaced file again. A native HAProxy also serves other ports, and keeps their sessions.
-load_file() { if [[ -n $CONTAINER ]]; then service_restart; else systemctl reload-or-restart "$SERVICE"; fi; }
-
-# find_entry: sets the variables below to what print_entry in proxy.py prints. Fails if the configuration is not understood.
+# find_entry: sets the variables below to what describe_entry in proxy_repair.py returns. Fails if the configuration is not understood.
 find_entry() {
-  { read -r ENTRY PROCESS_MAIN && read -r ENTRY_FILE && mapfile -t ENTRY_FILES; } < <(run_python proxy.print_entry "${SERVERS[@]}")
+  { read -r ENTRY PROCESS_MAIN && read -r ENTRY_FILE && mapfile -t ENTRY_FILES; } < <(run_python proxy_repair.describe_entry "${SERVERS[@]}")
 }
 
 main() {
@@ -95,21 +57,21 @@ main() {
   require_service "$REDIS_PORT"
   find_entry || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
   if [[ $ENTRY == follows ]]; then return 0; fi
-  require_writable_primary "${SERVERS[@]}"
-  FILE=$(service_file "$ENTRY_FILE") || refuse "$ENTRY_FILE exists only in the container $CONTAINER." "Mount it, then try again."
+  run_python proxy_repair.require_writable_primary "${SERVER_ADDRESSES[@]}"
+  FILE=$(service_file "$ENTRY_FILE") || refuse "$ENTRY_FILE exists only in the container of $SERVICE." "Mount it, then try again."
   BACKUP=$FILE.before-keybuzz
   require_space "${FILE%/*}" 1
   text=$(with_our_backend "$FILE" "${SERVERS[@]}") || refuse "$FILE lacks the frontend or backend of port $REDIS_PORT." "$by_hand"
   validate "$text"
-  stop_watchers
+  run_python proxy_repair.stop_watchers "$FILE"
   open_file
   before=$(<"$OPENED")
   if [[ $before != "$text" ]]; then write_in_place "$text"; fi
-  if [[ -n $CONTAINER ]]; then change service "$SERVICE" restart; else change service "$SERVICE" reload; fi
-  if ! applying || { (load_file) && wait_for 20 serves_writes "$ADDRESS"; }; then return 0; fi
-  printf '%s\n' "$(redact "$(service_logs 20)")"
+  change service "$SERVICE" "$(ask_service reload_action)"
+  if ! applying || { ask_service try_reload && wait_for 20 run_python proxy_repair.serves_writes "$ADDRESS"; }; then return 0; fi
+  show_reply "$(redact "$(ask_service read_full_log 20)")"
   printf '%s\n' "$before" >"$OPENED"
-  load_file
+  ask_service try_reload || fail "$SERVICE did not load its old file again." "See logs $HOST $SERVICE."
   fail "$SERVICE did not route to the primary with the new backend, so its old file is back." "See the log for the cause."
 }
 

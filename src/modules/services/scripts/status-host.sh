@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh list.sh
+# needs: lib.sh python.sh listing.py
 #
 # Purpose: list the containers of this host, and the units that listen or have failed; request its URLs.
 # Inputs: URLS.
@@ -20,29 +20,10 @@ report_url() {
   fact "url.$1" "$result"
 }
 
-# report_detached <list of services>: names the units with `docker run -d` that are down, and not needed: Docker itself starts
-# their container again.
-report_detached() {
-  local name runtime state container units=()
-  while read -r name runtime state _; do
-    if [[ $runtime != systemd || $state =~ ^(running|exited)$ ]] || ! container=$(detached_container "$name"); then continue; fi
-    case $(inspect_container "$container" '{{.HostConfig.RestartPolicy.Name}}' || true) in
-      always | unless-stopped) units+=("$name") ;;
-    esac
-  done <<<"$1"
-  fact_if_set detached "${units[*]}"
-}
-
 main() {
-  local all line index count=0
+  local index
   for index in "${!URLS[@]}"; do report_url "$index" & done
-  all=$(list_services)
-  while read -r line; do
-    if [[ -n $line ]]; then fact "service.$((count += 1))" "$line"; fi
-  done <<<"$all"
-  fact services "$count"
-  report_detached "$all"
-  if [[ -s $ADOPTED_SERVICES ]]; then fact adopted "$(cut -d ' ' -f 1 "$ADOPTED_SERVICES" | paste -sd ,)"; fi
+  run_python listing.report
   wait
 }
 

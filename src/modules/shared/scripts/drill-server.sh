@@ -9,6 +9,7 @@ main() {
   node_confirm_choice
   node_can_leave
   require_service "$NODE_PORT"
+  node_can_return
   change node "$SERVICE" "killed (SIGKILL), started again once the others have taken over$CAVEAT"
   expect_rejoin
   if applying; then take_down takeover service_kill "$NODE_PORT"; fi

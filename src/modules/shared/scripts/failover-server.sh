@@ -11,6 +11,7 @@ main() {
   node_can_leave
   if [[ $FAILOVER_STOPS == true ]]; then
     require_service "$NODE_PORT"
+    node_can_return
     change node "$SERVICE" "stopped, then started again$CAVEAT"
   fi
   expect_rejoin

@@ -7,12 +7,11 @@
 
 # is_restarted: the node's service is running, and is what the run will stop.
 is_restarted() {
-  local node
   # A container can't be found while Docker hangs, but a reboot stops it all the same.
   if [[ -z $RESTARTED_SERVICE ]]; then
-    find_listener "$NODE_PORT" || listens "$NODE_PORT"
+    listens "$NODE_PORT"
   else
-    find_listener "$NODE_PORT" && node=$SERVICE && (find_named "$RESTARTED_SERVICE" && [[ $SERVICE == "$node" ]])
+    find_service "$NODE_PORT" && service_has_name "$RESTARTED_SERVICE"
   fi
 }
 
@@ -21,9 +20,9 @@ main() {
   if applying; then rm -f -- "$LEFT_FILE"; fi
   if [[ $NODE == "$HOST" ]] && ! is_restarted; then return 0; fi
   # The node must come back after a reboot. A restart checks that in its own script.
-  if [[ -z $RESTARTED_SERVICE ]]; then
-    require_container_kept
-    require_rejoin
+  if [[ -z $RESTARTED_SERVICE && $NODE == "$HOST" ]] && find_service "$NODE_PORT"; then
+    tell_service require_stoppable
+    node_can_return
   fi
   # A node that is stopped or hangs has nothing to hand over, and must not hold up its own repair.
   if ! node_serves; then return 0; fi

@@ -22,7 +22,7 @@ uninstall() {
 
 main() {
   local state
-  state=$(read_file_state "$CONFIG" "$PACKAGE" "^$MARK")
+  state=$(read_file_state "$CONFIG" "$PACKAGE" "$MARK")
   if [[ -n $PORT && $state != ours ]] && { [[ $state == foreign ]] || listens "$PORT"; }; then
     refuse "KeyBuzz did not deploy $PROGRAM on this host." "Uninstall it by hand."
   fi

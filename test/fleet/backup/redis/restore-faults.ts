@@ -61,7 +61,7 @@ export function describeCrashes(get: () => Cluster, layout: Layout): void {
       stop: crash('redis-02', '-e redis.hold.redis'),
       start: crash('redis-01', '! -e redis.hold.redis'),
       join: crash('redis-03', '! -e redis.hold.redis'),
-      sentinels: crash('redis-02', '-e redis.kept'),
+      sentinels: crash('redis-02', '-e redis.restore.json'),
     });
   });
 }

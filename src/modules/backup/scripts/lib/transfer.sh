@@ -1,13 +1,17 @@
 # shellcheck shell=bash
+# needs: services.sh software.py
+#
 # Purpose: on a source's host, push its software to the backup host, and fetch a scratch copy from there.
 # Inputs: SOURCE (its name), BACKUP_ADDRESS, TRANSFER_PASSWORD.
 
 SOFTWARE_DIRECTORY=/var/lib/keybuzz/software
 
-software_restic() {
-  RESTIC_REPOSITORY="rest:http://$SOURCE:$TRANSFER_PASSWORD@$BACKUP_ADDRESS:8000/$SOURCE" RESTIC_PASSWORD=$TRANSFER_PASSWORD \
-    restic --no-cache "$@"
+# with_repository <command>...: restic finds the source's repository on the backup host in its environment.
+with_repository() {
+  RESTIC_REPOSITORY="rest:http://$SOURCE:$TRANSFER_PASSWORD@$BACKUP_ADDRESS:8000/$SOURCE" RESTIC_PASSWORD=$TRANSFER_PASSWORD "$@"
 }
+
+software_restic() { with_repository restic --no-cache "$@"; }
 
 # is_pushed <tag>
 is_pushed() {
@@ -16,7 +20,7 @@ is_pushed() {
 }
 
 # in_service <program> [<argument>...]: as root, where the service is installed.
-in_service() { showing_errors service_run 600 ${CONTAINER:+--user root} "$@"; }
+in_service() { showing_errors service_run 600 root "$@"; }
 
 # list_software <program or directory>...: prints their files, the libraries that they need, a shell, locales and time zones.
 list_software() {
@@ -30,31 +34,12 @@ list_software() {
     xargs -d '\n' realpath -ms -- | sort -u
 }
 
-# list_configuration: prints the files that the container has mounted singly, and the directories that it sees in /etc.
-list_configuration() {
-  local inside outside
-  while read -r inside outside; do
-    if [[ -f $outside || $inside == /etc/* ]]; then printf '%s\n' "$outside"; fi
-  done < <(container_mounts)
-}
-
-# hash_software <files>: changes with each of them, and with the container.
+# hash_software <files>: changes with each of the files, and with the service's image and settings.
 hash_software() {
   {
     in_service xargs stat -Lc '%n %s %Y' <<<"$1" | grep -v '^/etc/ld.so.cache '
-    if [[ -n $CONTAINER ]]; then
-      inspect_container "$CONTAINER" '{{.Image}} {{.Args}} {{.Config.Env}} {{.HostConfig.Binds}}'
-      list_configuration | while read -r path; do find "$path" -type f -exec sha256sum -- {} +; done | sort
-    fi
+    run_python software.list_settings "$SERVICE_IDENTITY"
   } | sha256sum | cut -c 1-16
-}
-
-# An image may exist only on its hosts.
-push_container() {
-  docker container inspect "$CONTAINER" >"$SOFTWARE_DIRECTORY/container.json" &&
-    list_configuration | tar -cf "$SOFTWARE_DIRECTORY/configuration.tar" -T - &&
-    docker save "$(inspect_container "$CONTAINER" '{{.Image}}')" |
-    software_restic backup --quiet --host "$HOST" --tag image --stdin --stdin-filename image.tar
 }
 
 # ensure_software <version, such as postgresql-17> <server program> <directory>...: pushes what a scratch copy needs to run that
@@ -65,7 +50,7 @@ ensure_software() {
   files=$(list_software "${@:2}")
   hash=$(hash_software "$files")
   if is_pushed "$hash"; then return 0; fi
-  change software "$1" "copied to the backup host${CONTAINER:+, with the image and settings of $CONTAINER}, predicted"
+  change software "$1" "$(run_python software.describe "$SERVICE_IDENTITY"), predicted"
   if ! applying; then return 0; fi
   if [[ $(port_state "$BACKUP_ADDRESS" 8000) != open ]]; then
     fail "$HOST can't reach port 8000 of the backup host." "Open it in the firewall there (deploy base), then resume the run."
@@ -77,7 +62,7 @@ ensure_software() {
   {
     cut -c 2- <<<"$files" | in_service tar -C / -chf - -T - | tar -C "$root" --no-same-owner --no-same-permissions -xf - &&
       ln -s ".$2" "$root/${2##*/}" &&
-      if [[ -n $CONTAINER ]]; then push_container; fi &&
+      with_repository run_python software.try_push_image "$SERVICE_IDENTITY" "$SOFTWARE_DIRECTORY" "$HOST" &&
       software_restic backup --quiet --host "$HOST" --tag software --tag "$1" --tag "$hash" "$SOFTWARE_DIRECTORY"
   } || fail "Could not copy the software of $SOURCE to the backup host." "See the log for the cause, then resume the run."
 }

@@ -74,14 +74,12 @@ ensure_clock() {
   if [[ -n $(package_version "${unit%.service}") ]]; then ensure_service "$unit"; fi
 }
 
+FSTAB=/etc/fstab
+# A line of that file whose third field is `swap`, and that is no comment.
+SWAP_ENTRY='^\s*[^#[:space:]]\S*\s+\S+\s+swap(\s|$)'
+
 # without_swap: prints /etc/fstab with its swap entries commented out.
-without_swap() {
-  local line type
-  while IFS= read -r line || [[ -n $line ]]; do
-    if read -r _ type _ < <(fstab_entry "$line") && [[ $type == swap ]]; then printf '# keybuzz: '; fi
-    printf '%s\n' "$line"
-  done <"$FSTAB"
-}
+without_swap() { sed -E -e "/$SWAP_ENTRY/s/^/# keybuzz: /" "$FSTAB"; }
 
 swaps_on() { awk 'NR > 1 { print $1 }' /proc/swaps; }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# needs: base/published-ports.sh
+# needs: base/published-ports.sh control.py
 #
 # Purpose: find what switching on the firewall would cut off, and refuse until the operator has a rule for it.
 
@@ -28,20 +28,7 @@ list_sockets() {
 }
 
 # socket_owner <port> <pid> <program>: prints the container or unit, else the program.
-socket_owner() (
-  local group
-  group=$(read_cgroup "$2")
-  RUNTIME='' SERVICE=$3
-  if [[ $3 == docker-proxy ]]; then
-    find_listener "$1" || true
-  elif [[ $group =~ /docker[-/]([0-9a-f]{64}) ]]; then
-    use_container "${BASH_REMATCH[1]}" || true
-  elif [[ $group =~ $UNIT_CGROUP ]]; then
-    SERVICE=${BASH_REMATCH[1]}
-  fi
-  if [[ $RUNTIME == docker ]]; then printf 'container '; fi
-  printf '%s' "${SERVICE:-$3}"
-)
+socket_owner() { run_python control.describe_owner "$@"; }
 
 # access_to <protocol> <port> <address>: prints `decided` if the operator has a rule for it, even one that denies it, or if ours
 # leave it as open as it is; `limited` if ours open it only to some; else `closed`.

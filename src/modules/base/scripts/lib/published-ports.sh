@@ -1,12 +1,15 @@
 # shellcheck shell=bash
-# needs: containers.sh
-#
 # Purpose: apply UFW's rules to the ports that Docker publishes. Their traffic is forwarded, so UFW never sees it.
 # Changes: a chain of iptables behind DOCKER-USER, and the file and the unit that load it before Docker starts.
 
 PUBLISHED_CHAIN=keybuzz-published
 PUBLISHED_RULES=/etc/ufw/keybuzz-published.rules
 PUBLISHED_UNIT=keybuzz-published-ports.service
+
+# Ask this first: any docker command would start a stopped daemon through its socket.
+docker_runs() { [[ -e /run/docker.pid ]]; }
+
+ask_docker() { timeout 10 docker "$@" 2>/dev/null; }
 
 # list_published: prints `<protocol> <port> <container> <its pid> <its own port>` for each port that a running container
 # publishes on a public IPv4 address, or on all. A port of CLUSTER_PORTS is included even if it is only published on a private address.

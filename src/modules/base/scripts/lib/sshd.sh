@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: preflight.sh
+#
 # Purpose: our settings for sshd, in a drop-in that is read first; the whole configuration is validated with it.
 # Changes: the drop-in, and a reload of sshd.
 
@@ -72,7 +74,7 @@ candidate_sshd() {
 # port_is_from_config: fails when a reload can't close our port: it is that of ssh.socket, an option or another sshd.
 port_is_from_config() {
   local pid
-  read -r _ pid _ < <(list_listeners "$LOCAL_PORT") &&
+  pid=$(run_python system.find_listening_pid "$LOCAL_PORT") &&
     [[ $pid == "$(systemctl show -p MainPID --value ssh.service)" ]] &&
     ! unit_is ssh.socket active && ! grep -qaE ' -[pof]' "/proc/$pid/cmdline"
 }

@@ -39,7 +39,6 @@ preflight_networks() {
 
 # preflight_node <unit> <the other unit> <port>...
 preflight_node() {
-  local port
   require_host "$ADDRESS"
   if [[ $(read_config_state) == foreign ]]; then
     refuse_run "$K3S_FILE was not written by KeyBuzz." \
@@ -49,7 +48,7 @@ preflight_node() {
     refuse "$2 is running, but this host needs $1." "Run remove k3s first, or remove this node by hand."
   fi
   require_unit "$1"
-  for port in "${@:3}"; do require_port "$port" "$1"; done
+  require_ports "$1" "${@:3}"
   require_space "$K3S_DATA" 2048
   require_mount "$K3S_DATA"
 }

@@ -62,6 +62,8 @@ node_leave() {
   drain_node "$NODE"
 }
 
+node_can_return() { :; }
+
 node_before_stop() { :; }
 
 # The API of every other master is ready, so etcd has its majority. Pods that were not drained move once the node is not Ready.

@@ -13,6 +13,7 @@ from contextlib import suppress
 from accounts import BACKUP_USER, HASH_FILE, hash_password
 from client import PORT
 from diagnosis import hide_secrets
+from discovery import make_service
 from files import flush, format_now, list_entries, move_entries, read_untrusted, replace_file, require_no_link
 from galera import (
     find_first_error,
@@ -26,9 +27,8 @@ from galera import (
 from node import UnitNode, find_node, is_deployed, make_node
 from repair import keep_state, require_movable
 from script import INPUTS, SECRETS, applying, change, fact, fail, refuse, wait_for
-from service import make_service
 from system import list_names, listens, read_start_time, read_text, try_change
-from volumes import MIB, contains, find_mount_point, list_volumes, measure, require_space, require_volumes
+from volumes import MIB, contains, require_mounted, require_room
 
 # The journal has these keys:
 #   phase      `fetched` (the copy is ready), `moving` (the old data is being moved aside), `empty` (the old data has
@@ -66,7 +66,7 @@ def recall_node():
     journal = read_journal() or fail(f"{JOURNAL} is missing.", "Abandon the run, and restore again with --at.")
     node = make_node(make_service(*journal["service"]))
     node.directory = journal["directory"]
-    require_volumes(list(list_volumes(node.directory)))
+    require_mounted(node.directory)
     require_no_link(node.directory, f"{node.directory}.restore")
     return node
 
@@ -124,18 +124,11 @@ def require_only_data(node):
             )
 
 
-def require_room(directory, size):
+def require_room_for(directory, size):
     """Refuses unless that many bytes fit beside the old data. Galera's cache and the redo log are created again."""
     logs = [f"{directory}/galera.cache", f"{directory}/ib_logfile0"]
     size += sum(os.lstat(path).st_size for path in logs if os.path.exists(path))
-    if find_mount_point(directory) != directory:
-        require_space(directory, size)
-        return
-    # The data directory is a mount point, so the old data and the fetched copy go to the file system above it.
-    old = measure(directory)
-    require_space(os.path.dirname(directory), old + size)
-    if size > old:
-        require_space(directory, size - old)
+    require_room(directory, size, size)
 
 
 def require_restorable(seed):
@@ -145,7 +138,7 @@ def require_restorable(seed):
     if INPUTS["host"] != seed:
         node.require_rejoin()
     require_only_data(node)
-    require_room(node.directory, 64 * MIB)
+    require_room_for(node.directory, 64 * MIB)
     if applying():
         require_network()
 
@@ -162,7 +155,7 @@ def require_fit(directory, megabytes, series):
             f"The backup is of MariaDB {series}, and {INPUTS['host']} has {own}.",
             "Install that version, or use --copy, then mariadb-dump.",
         )
-    require_room(node.directory, int(megabytes) * MIB * 11 // 10)
+    require_room_for(node.directory, int(megabytes) * MIB * 11 // 10)
 
 
 def complete_copy(directory):

@@ -1,8 +1,8 @@
 """The test of `validate` for MariaDB and ProxySQL. It writes a row on this host, and reads the row on every node."""
 
 from client import PORT, Client
+from discovery import find_service
 from script import INPUTS, check, fail, progress
-from service import find_service
 from system import read_text
 
 

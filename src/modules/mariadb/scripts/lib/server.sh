@@ -62,7 +62,7 @@ config_needs_restart() {
   unit_is "$MARIADB_UNIT" active && [[ $(mariadb_config | keep_restart_settings) != "$(keep_restart_settings <"$MARIADB_FILE")" ]]
 }
 
-is_our_mariadb() { [[ $(read_file_state "$MARIADB_FILE" mariadb-server '^# Written by keybuzz') == ours ]]; }
+is_our_mariadb() { is_ours "$MARIADB_FILE"; }
 
 has_mariadb_data() { [[ -n $(ls -A "$MARIADB_DATA" 2>/dev/null) ]]; }
 
@@ -91,11 +91,10 @@ require_allowlist_support() {
 
 # server_preflight: refuses what would make a deploy fail, and names it.
 server_preflight() {
-  local port
   require_host "$ADDRESS"
   require_allowlist_support
   require_unit "$MARIADB_UNIT"
-  for port in "$MARIADB_PORT" "${GALERA_PORTS[@]}"; do require_port "$port" "$MARIADB_UNIT"; done
+  require_ports "$MARIADB_UNIT" "$MARIADB_PORT" "${GALERA_PORTS[@]}"
   require_space "$MARIADB_DATA" 2048
   require_mount "$MARIADB_DATA"
   run_python deploy.require_own_data

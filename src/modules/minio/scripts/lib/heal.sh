@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# needs: python.sh heal_status.py
+# needs: python.sh heal_status.py connections.py
 #
 # Purpose: heal what a node missed while it was away, and tell whether a node has been away since. MinIO does neither.
 # Changes: heal_objects lets MinIO complete objects, and writes the record below.
@@ -12,33 +12,11 @@ HEAL_PATH=/minio/admin/v3/heal/
 HEAL_SCOPE=
 
 # minio_sockets: prints `<address> <inode>` of MinIO's connections with each other node, and `self <inode>` where it listens.
-minio_sockets() {
-  local program pid owner
-  local -a enter=()
-  read -r program pid < <(list_listeners "$API_PORT") || return 0
-  owner="pid=$pid,"
-  # Behind a published port, the connections are in the container's own network.
-  if [[ $program == docker-proxy ]]; then
-    find_listener "$API_PORT" && pid=$(number "$(inspect_container "$CONTAINER" '{{.State.Pid}}')") || return 0
-    enter=(nsenter --net --target "$pid") owner=ino:
-  fi
-  "${enter[@]}" ss -Htanpe "( sport = :$API_PORT or dport = :$API_PORT )" | OWNER=$owner NODES=" ${SERVER_ADDRESSES[*]} " awk -v self="$ADDRESS" '
-    !index($0, ENVIRON["OWNER"]) || !match($0, / ino:[0-9]+/) { next }
-    { inode = substr($0, RSTART + 5, RLENGTH - 5); peer = $5; gsub(/^\[::ffff:|\]?:[0-9]+$/, "", peer) }
-    $1 == "LISTEN" { print "self", inode }
-    $1 == "ESTAB" && peer != self && index(ENVIRON["NODES"], " " peer " ") { print peer, inode }'
-}
+minio_sockets() { run_python connections.find_sockets "$API_PORT" "$ADDRESS" "${SERVER_ADDRESSES[@]}"; }
 
 # is_unbroken <file of HEAL_RECORD>: for each node, one of its sockets in that file is still open. Nodes keep their connections until
 # one of them restarts or stops responding.
-is_unbroken() {
-  [[ -s $HEAL_RECORD/$1 ]] || return 1
-  minio_sockets | NODES="${SERVER_ADDRESSES[*]}" awk -v self="$ADDRESS" '
-    BEGIN { split(ENVIRON["NODES"], nodes); for (at in nodes) missing[nodes[at] == self ? "self" : nodes[at]] }
-    NR == FNR { recorded[$0]; next }
-    $0 in recorded { delete missing[$1] }
-    END { for (node in missing) exit 1 }' "$HEAL_RECORD/$1" -
-}
+is_unbroken() { [[ -s $HEAL_RECORD/$1 ]] && minio_sockets | run_python connections.are_unbroken "$HEAL_RECORD/$1" "$ADDRESS" "${SERVER_ADDRESSES[@]}"; }
 
 # forget_heals_before <file>: a drive can be away while all connections stay open.
 forget_heals_before() { if [[ -d $HEAL_RECORD ]]; then find "$HEAL_RECORD" -type f ! -newer "$1" -delete; fi; }

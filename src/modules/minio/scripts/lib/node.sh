@@ -31,6 +31,8 @@ node_can_leave() {
 # Every node accepts every request, so there is nothing to hand over.
 node_leave() { :; }
 
+node_can_return() { :; }
+
 node_before_stop() { :; }
 
 # Every other node accepts reads and writes.

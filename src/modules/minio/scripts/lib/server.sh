@@ -50,7 +50,7 @@ END
 
 minio_nodes_text() { printf '%s\n' "$VOLUMES"; }
 
-is_our_minio() { grep -qE '^# Written by keybuzz' "$MINIO_ENV" 2>/dev/null; }
+is_our_minio() { is_ours "$MINIO_ENV"; }
 
 # minio_files_differ: the environment, the unit or the program needs an update.
 minio_files_differ() {
@@ -98,7 +98,7 @@ preflight_minio_nodes() {
 }
 
 minio_preflight() {
-  local port drive
+  local drive
   require_host "$ADDRESS"
   require_plain ROOT_PASSWORD
   if [[ -z $ADOPTED_USER ]]; then require_plain ROOT_USER; fi
@@ -111,7 +111,7 @@ minio_preflight() {
     refuse_run "MinIO on this host was not installed by KeyBuzz ($MINIO_ENV)." "Adopt the module, instead of deploying it."
   fi
   preflight_minio_nodes
-  for port in "$API_PORT" "$CONSOLE_PORT"; do require_port "$port" "$MINIO_UNIT"; done
+  require_ports "$MINIO_UNIT" "$API_PORT" "$CONSOLE_PORT"
   for ((drive = 1; drive <= DRIVES; drive++)); do
     require_space "$MINIO_DATA/drive$drive" 1024
     require_mount "$MINIO_DATA/drive$drive"

@@ -22,9 +22,6 @@ is_primary_here() {
 # status_field <address> <key>: the value in GET /patroni of that node; nothing when it does not answer.
 status_field() { patroni_field "$1" /patroni "$2" || true; }
 
-# has_left_raft <address>: succeeds if the node answers, but nothing listens on its RAFT port.
-has_left_raft() { [[ -n $(status_field "$1" state) && $(port_state "$1" "$RAFT_PORT") == closed ]]; }
-
 # read_setting <key>: the dynamic setting as seen by this host's node.
 read_setting() { patroni_field "$ADDRESS" /config "$1" || true; }
 

@@ -20,6 +20,8 @@ node_can_leave() { :; }
 
 node_leave() { run_python life_cycle.leave "${PROXY_ADDRESSES[@]}"; }
 
+node_can_return() { :; }
+
 node_before_stop() { :; }
 
 node_replaced() { run_python life_cycle.report_successor; }

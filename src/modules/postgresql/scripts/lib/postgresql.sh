@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
-# needs: http.sh json_values.py rest_api.py sql_client.py
+# needs: preflight.sh http.sh json_values.py rest_api.py sql_client.py
 #
 # Purpose: talk to PostgreSQL and Patroni from shell, and give the Python code its inputs.
 
@@ -35,7 +35,7 @@ PYTHON_INPUTS=(host "$HOST" address "$ADDRESS" nodes "${SERVER_ADDRESSES[*]}" us
 
 # read_store: raft or etcd3, from this host's Patroni configuration; nothing when we didn't write it.
 read_store() {
-  if grep -qs '^# Written by keybuzz' "$PATRONI_FILE"; then sed -nE 's/^(raft|etcd3):$/\1/p' "$PATRONI_FILE"; fi
+  if is_ours "$PATRONI_FILE"; then sed -nE 's/^(raft|etcd3):$/\1/p' "$PATRONI_FILE"; fi
 }
 
 # patroni_responds <address>: with any status.
@@ -54,7 +54,7 @@ require_store() {
 # new name Patroni would find an empty store, and each node could become a primary.
 require_same_cluster() {
   local present
-  if ! grep -qs '^# Written by keybuzz' "$1"; then return 0; fi
+  if ! is_ours "$1"; then return 0; fi
   present=$(sed -n "s/^$2//p" "$1")
   if [[ -z $present || $present == "$CLUSTER" ]]; then return 0; fi
   refuse "This host belongs to the cluster $present, not $CLUSTER, and a cluster can't be renamed." \
@@ -100,14 +100,5 @@ ask_own_sql() { ask_sql "$ADDRESS" "$POSTGRES_PORT" "$1"; }
 # takes_writes <address> <port>
 takes_writes() { [[ $(ask_sql "$1" "$2" <<<'select pg_is_in_recovery()') == f ]]; }
 
-# ask_primary <statement>: on the first node that accepts writes.
-ask_primary() {
-  local address
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if takes_writes "$address" "$POSTGRES_PORT"; then
-      ask_sql "$address" "$POSTGRES_PORT" <<<"$1"
-      return
-    fi
-  done
-  return 2
-}
+# ask_primary <statement>: like ask_sql, on the node that holds Patroni's lock.
+ask_primary() { ask_sql "$(run_python rest_api.find_primary)" "$POSTGRES_PORT" <<<"$1"; }

@@ -8,6 +8,7 @@ import sys
 
 from json_values import look_up
 from script import INPUTS, call_within, refuse
+from system import read_port_state
 from web import request
 
 PATRONI_PORT = 8008
@@ -50,6 +51,27 @@ def is_primary(address):
 
 def list_others():
     return [address for address in INPUTS["nodes"].split() if address != INPUTS["address"]]
+
+
+def find_primary():
+    """Returns the address of the primary, or None."""
+    return next(filter(is_primary, INPUTS["nodes"].split()), None)
+
+
+def has_majority():
+    """True if enough nodes respond to elect a primary."""
+    nodes = INPUTS["nodes"].split()
+    return 2 * sum(ask_patroni(address, "/liveness")[0] != 0 for address in nodes) > len(nodes)
+
+
+def are_all_paused():
+    return all(look_up(ask_patroni(address, "/patroni")[1], "pause") == "true" for address in INPUTS["nodes"].split())
+
+
+def has_other_left_raft(port):
+    """True if another node answers, but nothing listens on that node's RAFT port."""
+    running = [address for address in list_others() if look_up(ask_patroni(address, "/patroni")[1], "state")]
+    return any(read_port_state(address, port) == "closed" for address in running)
 
 
 def find_other_primary():

@@ -16,7 +16,7 @@ ask_admin() {
     ask_own_sql postgres
   else
     # shellcheck disable=SC2016 # for that shell
-    showing_errors service_run 20 --user postgres sh -c \
+    showing_errors service_run 20 postgres sh -c \
       'cd / && PGPASSWORD=${POSTGRES_PASSWORD:-} exec psql -XAtqw -v ON_ERROR_STOP=1 postgres "${POSTGRES_USER:-postgres}"'
   fi
 }
@@ -30,14 +30,14 @@ read_node_layout() {
   ) || return 1
   SECRET_NAMES+=(ADMIN_PASSWORD)
   log_in_as "$SUPERUSER" ADMIN_PASSWORD
-  read -r _ pid < <(list_listeners "$PATRONI_PORT")
+  pid=$(run_python system.find_listening_pid "$PATRONI_PORT")
   OWNER=$(stat -c %u:%g "/proc/$pid") POSTGRES_PROGRAM=${POSTGRES_PROGRAM:+$POSTGRES_PROGRAM/}postgres
   MAJOR=$(as_owner 10 "$POSTGRES_PROGRAM" --version | sed -E 's/^[^0-9]*([0-9]+).*/\1/')
   if [[ -n $path ]]; then RAFT_PATH=$(service_file "$path") || refuse_container_data; fi
 }
 
 read_standalone_layout() {
-  find_listener "$POSTGRES_PORT" || return 1
+  find_service "$POSTGRES_PORT" || return 1
   IFS='|' read -r MAJOR DIRECTORY < <(ask_admin <<<"select current_setting('server_version_num')::int / 10000, current_setting('data_directory')")
 }
 
@@ -54,9 +54,13 @@ read_layout() {
   OWNER=${OWNER:-$(stat -c %u:%g -- "$DATA")}
 }
 
-print_layout() { printf '%s|' "$RUNTIME" "$SERVICE" "$CONTAINER" "$MAJOR" "$DIRECTORY" "$DATA" "$OWNER" "$RAFT_PATH"; }
+print_layout() { printf '%s|' "$SERVICE_IDENTITY" "$MAJOR" "$DIRECTORY" "$DATA" "$OWNER" "$RAFT_PATH"; }
 
-recall_layout() { IFS='|' read -r RUNTIME SERVICE CONTAINER MAJOR DIRECTORY DATA OWNER RAFT_PATH _ <"$LAYOUT_FILE"; }
+# The service's identity takes the first three fields.
+recall_layout() {
+  IFS='|' read -r _ _ _ MAJOR DIRECTORY DATA OWNER RAFT_PATH _ <"$LAYOUT_FILE"
+  use_service "$(cut -d '|' -f 1-3 "$LAYOUT_FILE")"
+}
 
 # find_layout: as it is now, or else as it was.
 find_layout() {
@@ -69,10 +73,10 @@ find_layout() {
 }
 
 # as_owner <seconds> <program> [<argument>...]
-as_owner() { (cd / && showing_errors service_run "$1" --user "$OWNER" "${@:2}"); }
+as_owner() { (cd / && showing_errors service_run "$1" "$OWNER" "${@:2}"); }
 
 # start_patroni: with RAFT, it only responds once most nodes run.
 start_patroni() {
-  control_service start
-  if ! wait_for 120 listens "$PATRONI_PORT"; then fail_service respond; fi
+  tell_service start
+  if ! wait_for 120 listens "$PATRONI_PORT"; then tell_service fail respond; fi
 }

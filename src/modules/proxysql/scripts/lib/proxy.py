@@ -3,8 +3,8 @@
 import sys
 
 from client import PORT, Client
+from discovery import find_service
 from script import INPUTS, SECRETS
-from service import find_service
 
 UNIT = "proxysql.service"
 ADMIN_PORT = 6032

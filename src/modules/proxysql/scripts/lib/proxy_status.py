@@ -4,7 +4,7 @@ from client import PORT
 from diagnosis import ERROR_WORDS, report_error, report_start_error
 from proxy import ADMIN_PORT, DEFAULT_PASSWORD, ask_admin, ask_writer, find_client
 from script import INPUTS, fact, fact_if_set
-from system import find_listening_pid, read_port_state, read_text
+from system import find_listening_pid, is_ours, read_port_state
 from volumes import list_service_volumes, report_volumes
 
 CONFIG = "/etc/proxysql.cnf"
@@ -95,7 +95,7 @@ def report(balancer, *proxies):
     else:
         fact("admin", "stopped")
         report_start_error("entry", client.service, ERROR_WORDS)
-    port = PORT if find_listening_pid(PORT) or "# Written by keybuzz" in read_text(CONFIG) else DEFAULT_PORT
+    port = PORT if find_listening_pid(PORT) or is_ours(CONFIG) else DEFAULT_PORT
     if find_listening_pid(port):
         report_entry(client, "entry", own, port)
     else:

@@ -1,84 +1,73 @@
 """Reports what the management API of a node says about it, the cluster and the queues."""
 
 import json
-import sys
 from collections import Counter
-from functools import partial
-from typing import NamedTuple
 
-import web
 from amqp_client import AmqpError, Connection
-from cluster import list_classic_queues, list_quorum_queues, parse_host, parse_list, require_list
-from script import SECRETS, call_within, fact
+from cluster import (
+    AMQP_PORT,
+    QUEUES_PATH,
+    REQUEST_SECONDS,
+    ask_api,
+    get_nodes,
+    list_classic_queues,
+    list_quorum_queues,
+    parse_host,
+    parse_list,
+    require_list,
+)
+from script import INPUTS, SECRETS, fact
 
-AMQP_PORT = 5672
-REQUEST_SECONDS = 3
 NAMED_QUEUES_MAX = 5
 NODE_COLUMNS = "name,running,partitions,being_drained"
 ALARM_COLUMNS = "mem_alarm,mem_used,mem_limit,disk_free_alarm,disk_free,disk_free_limit"
 DEAD_LETTERS = "keybuzz.dead-letters"
 HEALTH_CHECKS = {"alarms": "local-alarms", "vhosts": "virtual-hosts", "critical": "node-is-quorum-critical"}
-# By HTTP status. A failed health check answers 503.
-STATES = {200: "answers", 503: "answers", 401: "wrong-password"}
 
 
-class Reply(NamedTuple):
-    # As API_STATE of ask_api in rabbitmq.sh.
-    state: str
-    code: int = 0
-    body: str = ""
-
-
-def ask_api(address, port, user, path):
-    send = partial(web.request, address, port, "GET", f"/api{path}", login=(user, SECRETS["MONITOR_PASSWORD"]))
-    try:
-        code, body = call_within(REQUEST_SECONDS, send)
-    except ConnectionRefusedError:
-        return Reply("stopped")
-    except OSError:
-        return Reply("silent")
-    return Reply(STATES.get(code, "refuses"), code, body.decode(errors="replace"))
-
-
-def try_login(address, user, vhost):
+def try_login(vhost):
     """How an application's login ends on this very node: through HAProxy, it is luck which one is tested."""
     try:
-        Connection(address, AMQP_PORT, user, SECRETS["APP_PASSWORD"], vhost, REQUEST_SECONDS).close()
+        Connection(
+            INPUTS["address"], AMQP_PORT, INPUTS["user"], SECRETS["APP_PASSWORD"], vhost, REQUEST_SECONDS
+        ).close()
     except AmqpError as error:
         return str(error)
     return "answers"
 
 
-def report(address, port, user, app_user, vhost, queues_path, server_count):
-    """Prints the facts of the node at this address. A request without an answer leaves its facts out.
+def report_answer(path, function, *arguments):
+    reply = ask_api(path)
+    if reply.state == "answers":
+        function(reply.body, *arguments)
 
-    Exits with 3 if the node doesn't respond, and with 4 if it reports that a node or some queue replicas are missing.
+
+def report_broker():
+    """Prints the facts of this host's node. A request without an answer leaves its facts out.
+
+    Returns `silent` if the node doesn't respond, `incomplete` if the node reports that another node or some queue
+    replicas are missing, and `complete` otherwise.
     """
-    ask = partial(ask_api, address, port, user)
-
-    def report_answer(path, function, *arguments):
-        reply = ask(path)
-        if reply.state == "answers":
-            function(reply.body, *arguments)
-
-    fact("amqp.login", try_login(address, app_user, vhost))
-    nodes = ask(f"/nodes?columns={NODE_COLUMNS},{ALARM_COLUMNS}")
+    vhost = INPUTS["vhost"]
+    fact("amqp.login", try_login(vhost))
+    nodes = ask_api(f"/nodes?columns={NODE_COLUMNS},{ALARM_COLUMNS}")
     fact("broker", nodes.state)
     if nodes.state != "answers":
-        sys.exit(3)
+        return "silent"
     fact("broker.nodes", nodes.body.strip())
     report_answer("/overview?columns=cluster_name,rabbitmq_version", report_overview)
-    checks = {name: ask(f"/health/checks/{path}") for name, path in HEALTH_CHECKS.items()}
+    checks = {name: ask_api(f"/health/checks/{path}") for name, path in HEALTH_CHECKS.items()}
     for name, health in checks.items():
         if health.state == "answers":
             fact(f"broker.{name}", "holds" if health.code == 200 else "fails")
     report_answer("/feature-flags?columns=name,state,stability", report_flags)
     report_answer("/vhosts?disable_stats=true", report_vhost, vhost)
-    report_answer(queues_path, report_queues, server_count)
+    report_answer(QUEUES_PATH, report_queues, len(get_nodes()))
     report_answer("/queues?columns=vhost,name,type,messages,consumers", report_backlog, vhost)
     if '"running":false' in nodes.body or checks["critical"].code == 503:
         report_answer("/health/checks/alarms", report_alarms)
-        sys.exit(4)
+        return "incomplete"
+    return "complete"
 
 
 def report_alarms(body):

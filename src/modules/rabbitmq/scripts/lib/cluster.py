@@ -1,10 +1,43 @@
-"""Reads the lists of nodes and queues of the management API. For shell, the list is on stdin."""
+"""Asks RabbitMQ's management API, and reads its lists of nodes and queues."""
 
 import json
 import re
-import sys
+from functools import partial
+from typing import NamedTuple
 
-from script import parse_pairs
+import web
+from script import INPUTS, SECRETS, call_within, parse_pairs
+
+AMQP_PORT, API_PORT, CLUSTER_PORT = 5672, 15672, 25672
+REQUEST_SECONDS = 3
+QUEUES_PATH = "/queues?disable_stats=true&columns=vhost,name,type,leader,members,online,node,exclusive,auto_delete"
+# By HTTP status. A failed health check answers 503.
+STATES = {200: "answers", 503: "answers", 401: "wrong-password"}
+
+
+class Reply(NamedTuple):
+    # `answers`, `stopped`, `silent`, `wrong-password` or `refuses`.
+    state: str
+    code: int = 0
+    body: str = ""
+
+
+def ask_api(path, address=None):
+    """Returns the reply of the node at that address. The default is this host's node."""
+    login = INPUTS["monitor"], SECRETS["MONITOR_PASSWORD"]
+    send = partial(web.request, address or INPUTS["address"], API_PORT, "GET", f"/api{path}", login=login)
+    try:
+        code, body = call_within(REQUEST_SECONDS, send)
+    except ConnectionRefusedError:
+        return Reply("stopped")
+    except OSError:
+        return Reply("silent")
+    return Reply(STATES.get(code, "refuses"), code, body.decode(errors="replace"))
+
+
+def get_nodes():
+    """Returns the address of each of our nodes by the name of its host."""
+    return parse_pairs(INPUTS["nodes"].split())
 
 
 def require_list(value):
@@ -37,38 +70,9 @@ def list_classic_queues(queues):
     return [queue for queue in classic if not queue.get("exclusive") and not queue.get("auto_delete")]
 
 
-def print_nodes():
-    """Prints each node's name without `rabbit@`, one per line."""
-    for node in parse_list(sys.stdin.read()):
-        print(node["name"].partition("@")[2])
-
-
-def print_running():
-    """Prints the host of each running node, one per line."""
-    for node in parse_list(sys.stdin.read()):
-        if node.get("running") is True:
-            print(parse_host(node["name"]))
-
-
-def print_leaders():
-    """Prints the host that leads each quorum queue, one per line."""
-    for queue in list_quorum_queues(parse_list(sys.stdin.read())):
-        print(parse_host(queue.get("leader")))
-
-
-def print_classic_hosts():
-    """Prints the host of each classic queue, one per line."""
-    for queue in list_classic_queues(parse_list(sys.stdin.read())):
-        print(parse_host(queue.get("node")))
-
-
-def print_unreachable(port, *members):
-    """Prints on one line the names of the members (`name=address`) that accept no connection on this port."""
-    import socket
-
-    def accepts(address):
-        with socket.socket() as connection:
-            connection.settimeout(2)
-            return connection.connect_ex((address, int(port))) == 0
-
-    print(*(name for name, address in parse_pairs(members).items() if not accepts(address)))
+def read_view(address=None):
+    """Returns whether each host's node is running, as the node at that address sees it. Returns None without a list."""
+    reply = ask_api("/nodes?columns=name,running", address)
+    if reply.code != 200:
+        return None
+    return {parse_host(node["name"]): node.get("running") is True for node in parse_list(reply.body)}

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for life-cycle.sh
-# needs: rabbitmq.sh cli.sh
+# needs: rabbitmq.sh cli.sh life_cycle.py
 #
-# Purpose: the life cycle of a RabbitMQ node.
+# Purpose: the life cycle of a RabbitMQ node, as life-cycle.sh describes it.
 # Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: a node that leaves closes its clients' connections and hands over its queue leaders.
 
@@ -14,16 +14,11 @@ TAKEOVER_SECONDS=90
 # Any node may be taken out, so the choice always holds.
 node_confirm_choice() { :; }
 
-node_serves() {
-  node_healthy || return 1
-  # Spares the slow test, unless some replica is missing.
-  ask_api "$ADDRESS" /health/checks/node-is-quorum-critical
-  [[ $CODE != 503 ]] || ! have_replicas_stopped
-}
+node_serves() { run_python life_cycle.serves; }
 
 node_can_leave() {
-  refuse_when_critical
-  CAVEAT=$(classic_warning)
+  run_python life_cycle.require_spare
+  CAVEAT=$(run_python life_cycle.describe_caveat)
 }
 
 node_leave() {
@@ -34,25 +29,13 @@ node_leave() {
   run_cli rabbitmq-upgrade drain
 }
 
+node_can_return() { :; }
+
 node_before_stop() { :; }
 
-# Another node responds, sees this node down, and every queue has a leader elsewhere.
-node_replaced() {
-  local address leaders running
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $address == "$ADDRESS" ]]; then continue; fi
-    ask_api "$address" "$QUEUES_PATH"
-    if [[ $API_STATE != answers ]]; then continue; fi
-    leaders=$(run_python cluster.print_leaders <<<"$BODY") || return 1
-    if grep -qxF -e "$HOST" -e none <<<"$leaders"; then return 1; fi
-    running=$(running_nodes "$address") || return 1
-    if grep -qxF -- "$HOST" <<<"$running"; then return 1; fi
-    return 0
-  done
-  return 1
-}
+node_replaced() { run_python life_cycle.is_replaced; }
 
-has_booted() { HOME=/root service_run 30 rabbitmqctl await_startup &>/dev/null; }
+has_booted() { HOME=/root service_run 30 "" rabbitmqctl await_startup &>/dev/null; }
 
 node_rejoin() {
   start_again "$AMQP_PORT" "$RABBITMQ_UNIT"
@@ -61,7 +44,7 @@ node_rejoin() {
     change service "$SERVICE" revived
     run_cli rabbitmq-upgrade revive
   fi
-  if ! wait_for 120 node_healthy; then
+  if ! wait_for 120 run_python life_cycle.is_healthy; then
     fail "RabbitMQ is running again, but is not in service or does not see all other nodes after 120 s." \
       "See logs $HOST ${SERVICE%.service}."
   fi

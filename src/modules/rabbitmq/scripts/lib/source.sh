@@ -10,17 +10,17 @@ RESTORE_DIRECTORY=/var/lib/keybuzz/rabbitmq.restore
 
 # require_running <fix>
 require_running() {
-  if ! listens "$API_PORT" || ! find_listener "$AMQP_PORT"; then refuse "RabbitMQ or its API is not running on $HOST." "$1"; fi
+  if ! listens "$API_PORT" || ! find_service "$AMQP_PORT"; then refuse "RabbitMQ or its API is not running on $HOST." "$1"; fi
 }
 
-ask_cli() { HOME=/root showing_errors service_run 120 rabbitmqctl --quiet "$@"; }
+ask_cli() { HOME=/root showing_errors service_run 120 "" rabbitmqctl --quiet "$@"; }
 
 has_backup_user() { run_python restore.check_user "$ADDRESS"; }
 
 # import_hash: Debian's rabbitmqctl hangs if it has to read stdin, and runs as rabbitmq. The hash of a long key is no secret.
 import_hash() {
   # shellcheck disable=SC2016 # for that shell
-  HOME=/root showing_errors service_run 120 sh -ec 'directory=$(mktemp -d)
+  HOME=/root showing_errors service_run 120 "" sh -ec 'directory=$(mktemp -d)
     trap "rm -r $directory" EXIT
     cat >"$directory/user.json"
     chmod -R a+rX "$directory"

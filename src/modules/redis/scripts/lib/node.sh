@@ -18,6 +18,8 @@ node_can_leave() { run_python life_cycle.require_successor "$ADDRESS" "${SERVER_
 
 node_leave() { run_python life_cycle.leave "$HOST" "${PROXY_ADDRESSES[*]}" "$ADDRESS" "${SERVER_ADDRESSES[@]}"; }
 
+node_can_return() { :; }
+
 node_before_stop() { run_python life_cycle.wait_for_other_replica "$HOST" "$ADDRESS" "${SERVER_ADDRESSES[@]}"; }
 
 node_replaced() { run_python life_cycle.report_successor "$ADDRESS" "${SERVER_ADDRESSES[@]}"; }

@@ -12,6 +12,8 @@ HOLD_FILE=/var/lib/keybuzz/redis.hold
 # See start_guard.py.
 START_PERMIT=/run/keybuzz-redis-may-start-empty
 
+PYTHON_INPUTS=(host "${HOST:-}")
+
 # permit_start: lets a deployed Redis start once, and only while this script runs, whatever its start guard would say.
 permit_start() {
   SCRATCH+=("$START_PERMIT")
@@ -27,9 +29,6 @@ redis_ask() { printf '%s\0' "${@:4}" | run_python resp.ask "${@:1:3}"; }
 # ask_redis and ask_sentinel <address> <word>...
 ask_redis() { redis_ask "$1" "$REDIS_PORT" REDIS_PASSWORD "${@:2}"; }
 ask_sentinel() { redis_ask "$1" "$SENTINEL_PORT" SENTINEL_PASSWORD "${@:2}"; }
-
-# has_password <address> <port>: it rejects a client that has none.
-has_password() { [[ $(redis_ask "$1" "$2" NO_PASSWORD PING) == -NOAUTH* ]]; }
 
 # info_field <text> <name>: sets FOUND to the value in the line `name:value` of INFO; empty without such a line.
 info_field() {

@@ -3,9 +3,10 @@
 import glob
 import os
 import re
-import subprocess
 import time
 from typing import NamedTuple
+
+from system import execute, read_start_time, read_text, read_user_id, show_units
 
 # Programs also map code from files that they have deleted on purpose, but not there.
 # On an overlay, only `/` may be left of a path.
@@ -23,39 +24,33 @@ class Process(NamedTuple):
     pid: int
     name: str
     unit: str
-    # Seconds after the boot.
+    # In Unix seconds.
     started: float
     command: str
     code: set[str]
     is_root: bool
 
 
-def read(path):
-    with open(path, errors="replace") as file:
-        return file.read()
-
-
 def read_output(*command):
-    return subprocess.run(command, capture_output=True, text=True, errors="replace", check=False).stdout
+    return execute(command, seconds=None)[1]
 
 
 def read_process(pid):
     """Returns None for a process of a container, whose code comes from its image, and for those of this script."""
-    group = re.search(r"^0::(.*)", read(f"/proc/{pid}/cgroup"), re.MULTILINE)[1]
+    group = read_text(f"/proc/{pid}/cgroup").rpartition("0::")[2]
     is_contained = os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid")
     if is_contained or re.search(r"kubepods|/docker[-/][0-9a-f]{64}", group) or os.getsid(pid) == os.getsid(0):
         return None
-    name, _, fields = read(f"/proc/{pid}/stat").partition("(")[2].rpartition(") ")
     unit = re.search(r"/system\.slice/(?:[^/]+\.slice/)*(\w[\w:.@\\-]*\.service)", group)
-    code = re.findall(r"^\S+ ..x. \S+ \S+ \S+ +(/.*)", read(f"/proc/{pid}/maps"), re.MULTILINE)
+    code = re.findall(r"^\S+ ..x. \S+ \S+ \S+ +(/.*)", read_text(f"/proc/{pid}/maps"), re.MULTILINE)
     return Process(
         pid,
-        re.sub(r"[^\w().-]", "_", name),
+        re.sub(r"[^\w().-]", "_", read_text(f"/proc/{pid}/comm").removesuffix("\n")) or "_",
         unit[1] if unit and not group.startswith("/user.slice") else "",
-        int(fields.split()[19]) / os.sysconf("SC_CLK_TCK"),
-        read(f"/proc/{pid}/cmdline"),
+        read_start_time(pid),
+        read_text(f"/proc/{pid}/cmdline"),
         {*code, os.readlink(f"/proc/{pid}/exe")},
-        "\nUid:\t0\t" in read(f"/proc/{pid}/status"),
+        read_user_id(pid) == 0,
     )
 
 
@@ -69,12 +64,6 @@ def list_processes():
             continue
 
 
-def read_units(names):
-    blocks = read_output("systemctl", "show", "-p", PROPERTIES, "--", *names).strip().split("\n\n")
-    units = [dict(line.split("=", 1) for line in block.splitlines()) for block in blocks]
-    return {unit["Id"]: unit for unit in units if "Id" in unit}
-
-
 def find_lists(package):
     """Paths of dpkg's lists of the package's files. It writes them at each installation."""
     base = f"/var/lib/dpkg/info/{package}"
@@ -83,7 +72,7 @@ def find_lists(package):
 
 def list_files(packages):
     """Without `/usr`: packages may still name /lib, which links there."""
-    lists = [read(path) for package in packages for path in find_lists(package)]
+    lists = [read_text(path) for package in packages for path in find_lists(package)]
     return {file.removeprefix("/usr") for text in lists for file in text.splitlines()}
 
 
@@ -98,13 +87,13 @@ def find_packages(units):
 
 
 def is_newer(package, started):
-    """Whether it was installed after this many seconds since the boot."""
-    now = time.time()
-    return any(now - time.monotonic() + started < os.path.getmtime(path) <= now for path in find_lists(package))
+    """True if the package was installed after this time, which is in Unix seconds."""
+    return any(started < os.path.getmtime(path) <= time.time() for path in find_lists(package))
 
 
 def get_start(unit):
-    return int(unit["InactiveExitTimestampMonotonic"]) / 1e6
+    """Returns when the unit was started, in Unix seconds."""
+    return time.time() - time.monotonic() + int(unit["InactiveExitTimestampMonotonic"]) / 1e6
 
 
 def choose_remedy(process, unit):
@@ -130,14 +119,16 @@ def choose_remedy(process, unit):
     return f"{'reboot' if unit['RefuseManualStop'] == 'yes' else 'restart'} {process.unit}"
 
 
-def find(*pending):
-    """Prints `restart <unit or systemd>`, `reboot <cause>`, and `stray <program>` for what is no service.
+def find(pending):
+    """Returns three lists by their names. `pending` are the names of the packages that are about to be updated.
 
-    `pending` are the names of the packages that are about to be updated.
+    `restart` has units or `systemd`, `reboot` has the causes of a reboot, and `stray` has programs that are no service.
     """
     files = list_files(pending)
     processes = list(list_processes())
-    units = read_units({process.unit for process in processes} - {""})
+    units = {
+        unit["Id"]: unit for unit in show_units({process.unit for process in processes} - {""}, *PROPERTIES.split(","))
+    }
     packages = find_packages(units.values())
     outdated = {
         name
@@ -151,5 +142,5 @@ def find(*pending):
         if process.unit in outdated
         or any(REPLACED.fullmatch(path) or path.removeprefix("/usr") in files for path in process.code)
     }
-    for remedy in sorted(remedies - {None}):
-        print(remedy)
+    pairs = [remedy.split() for remedy in sorted(remedies - {None})]
+    return {kind: [name for remedy, name in pairs if remedy == kind] for kind in ("restart", "reboot", "stray")}

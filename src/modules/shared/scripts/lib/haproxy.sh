@@ -56,10 +56,10 @@ haproxy_preflight() {
   require_host "$address"
   require_unit "$HAPROXY_UNIT"
   require_space /etc/haproxy 512
-  for port in "$@" "$HAPROXY_STATS_PORT"; do require_port "$port" "$HAPROXY_UNIT"; done
+  require_ports "$HAPROXY_UNIT" "$@" "$HAPROXY_STATS_PORT"
   if [[ -f $HAPROXY_FRAGMENTS/$fragment ]]; then return 0; fi
   for port; do
-    if [[ -n $(list_listeners "$port") ]]; then
+    if listens "$port"; then
       refuse "HAProxy already uses port $port in a configuration that is not from KeyBuzz." \
         "Remove that frontend from $HAPROXY_MAIN, run systemctl reload haproxy, then try again."
     fi

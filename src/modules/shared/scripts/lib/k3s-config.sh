@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: preflight.sh
+#
 # Purpose: where K3s has its configuration and data, and what must not change in them.
 
 K3S_HOME=/opt/keybuzz/k3s
@@ -8,7 +10,7 @@ K3S_FILE=/etc/rancher/k3s/config.yaml
 
 # read_config_state: whether K3s' configuration file is absent, ours or foreign.
 read_config_state() {
-  if [[ ! -e $K3S_FILE ]]; then printf absent; elif grep -q '^# Written by keybuzz' "$K3S_FILE"; then printf ours; else printf foreign; fi
+  if [[ ! -e $K3S_FILE ]]; then printf absent; elif is_ours "$K3S_FILE"; then printf ours; else printf foreign; fi
 }
 
 # read_k3s_path <option>: a path from K3s' command line, or else from the last configuration file that sets it; nothing by default.

@@ -10,6 +10,7 @@
 #   TAKEOVER_SECONDS  how long the others may take to replace it
 # and defines these functions.
 #   node_confirm_choice   refuses if the reason why the worker has chosen this node for a failover or drill no longer holds
+#   node_can_return       refuses if the node would not rejoin its cluster after a stop
 #   node_serves           succeeds if the node responds and works in the cluster
 #   node_can_leave        refuses if the cluster can't spare the node now. It may set CAVEAT, which the approver must know
 #   node_leave            switches over or drains, and prints that as a change. It does nothing on a replica. If the change has
@@ -32,7 +33,7 @@ expect_rejoin() {
 # take_down <check> <command...>: stops the node with that command, keeps it stopped, and waits until the others serve.
 take_down() {
   local start
-  keep_stopped
+  tell_service forbid_restart
   node_before_stop
   read -r start _ </proc/uptime
   "${@:2}"

@@ -7,7 +7,9 @@
 
 # The distribution's own, which finds the libraries that apt installs.
 PYTHON=/usr/bin/python3
-PYTHON_OPTIONS=(-I -B -X utf8)
+PYTHON_OPTIONS=(-I -S -B -X utf8)
+# The compiled files are kept in memory until the next boot, because compiling takes longer than most scripts run.
+PYTHON_CACHE=/run/keybuzz-python
 
 # Before any call: a caller would take a failed one for a service that doesn't answer.
 require_python() {
@@ -23,8 +25,8 @@ print_bundle() {
   local file name word
   for file in "${!PYTHON_FILES[@]}"; do printf '%s\0' "$file" "${PYTHON_FILES[$file]}"; done
   for name in "${SECRET_NAMES[@]}"; do printf '%s\0' "$name" "${!name:-}"; done
-  for word in "${PYTHON_INPUTS[@]}"; do printf '%s\0' "$word"; done
+  for word in cache "$PYTHON_CACHE" "${PYTHON_INPUTS[@]}"; do printf '%s\0' "$word"; done
 }
 
-# run_python <file without .py>.<function> [<argument>...]: the function gets stdin, and ends with sys.exit to return a status.
+# run_python <file without .py>.<function> [<argument>...]: the function gets stdin. loader.py says what becomes of its result.
 run_python() { "$PYTHON" "${PYTHON_OPTIONS[@]}" -c "${PYTHON_FILES['loader.py']}" <(print_bundle) "$@"; }

@@ -55,6 +55,18 @@ def refuse(reason, fix):
     fail(reason, fix, 69)
 
 
+def refuse_run(reason, fix):
+    """Like `refuse`, if another command has to come first. The run ends, instead of being paused."""
+    fact("final", "true")
+    refuse(reason, fix)
+
+
+def show_reply(text):
+    """Puts a program's words in the run log. The indentation keeps the program from printing a line of our protocol."""
+    if text:
+        print("", text.removesuffix("\n").replace("\n", "\n "), flush=True)
+
+
 def one_word(value):
     return "_".join(str(value).split()) or "-"
 

@@ -47,20 +47,6 @@ when_apt_is_idle() {
   done
 }
 
-# read_file_state <file> <package> <regex of a line that only ours has>: prints absent, ours, untouched (as packaged) or foreign.
-read_file_state() {
-  local packaged
-  if [[ ! -f $1 ]]; then
-    printf absent
-  elif grep -qE "$3" "$1"; then
-    printf ours
-  else
-    # shellcheck disable=SC2016 # dpkg-query's own field
-    packaged=$(dpkg-query -W -f '${Conffiles}\n' "$2" 2>/dev/null | awk -v path="$1" '$1 == path { print $2 }') || packaged=''
-    if [[ $packaged == "$(md5sum "$1" | cut -d ' ' -f 1)" ]]; then printf untouched; else printf foreign; fi
-  fi
-}
-
 # hold_unit <unit>: keeps Debian from starting the unit with the default configuration when its package is installed. A mask
 # would also keep the package from enabling it, so this is a condition that is never true, in /run: a reboot removes it.
 hold_unit() {
@@ -310,32 +296,6 @@ drop_in() {
   printf '%s\n' '# Written by keybuzz.' '[Unit]' 'Wants=network-online.target' 'After=network-online.target' \
     'StartLimitIntervalSec=0' '' '[Service]' 'RestartSec=1' "$@"
 }
-
-# ensure_mount_dependency <unit> <data directory>...: the unit doesn't start unless their volumes are mounted. It is a drop-in of
-# its own, as it never calls for a restart. Needs preflight.sh.
-ensure_mount_dependency() {
-  local before=$CHANGES
-  ensure_dir "/etc/systemd/system/$1.d" 0755 root:root
-  ensure_file "/etc/systemd/system/$1.d/keybuzz-volumes.conf" 0644 root:root mount_dependency "${@:2}"
-  if applying && ((CHANGES > before)); then systemctl daemon-reload; fi
-}
-
-# systemd finds the volumes above a path by itself, but follows no symbolic link, and doesn't look below it. The source of
-# a bind mount is listed, too, so that the unit shows every volume that it needs.
-mount_dependency() {
-  local path point
-  printf '%s\n' '# Written by keybuzz.' '[Unit]'
-  for path; do
-    path=$(realpath -m -- "$path")
-    printf 'RequiresMountsFor=%s\n' "$(unit_word "$path")"
-    while IFS= read -r point; do
-      if [[ $path/ != "${point%/}"/* ]]; then printf 'RequiresMountsFor=%s\n' "$(unit_word "$point")"; fi
-    done < <(list_volumes "$path")
-  done
-}
-
-# unit_word <path>: as one word of a unit file.
-unit_word() { if [[ $1 == *' '* ]]; then printf '"%s"' "${1//%/%%}"; else printf '%s' "${1//%/%%}"; fi; }
 
 # remove_drop_ins <unit>: all of ours.
 remove_drop_ins() {

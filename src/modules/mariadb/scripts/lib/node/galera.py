@@ -6,7 +6,7 @@ import re
 from client import PORT
 from files import read_untrusted
 from script import INPUTS, refuse
-from system import is_of_user, list_names, list_processes, read_port_state, read_text
+from system import is_running, list_names, read_port_state, read_text
 
 GALERA_PORT = 4567
 STATUS_SQL = "show global status like 'wsrep%'"
@@ -56,7 +56,7 @@ def require_network():
 
 def is_copying():
     """True if this host sends or receives a full copy (SST)."""
-    return not all(map(is_of_user, list_processes(r"(\S*sh )?\S*/wsrep_sst_")))
+    return is_running("wsrep_sst_")
 
 
 def is_restoring(directory):

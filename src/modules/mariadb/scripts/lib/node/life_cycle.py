@@ -3,11 +3,11 @@
 import os
 
 from client import PORT, Client
+from container import Container
 from files import remove_file, replace_file
 from galera import STATUS_SQL, has_quorum, is_in_sync, list_others, lists_node
 from node import ContainerNode, find_node
 from script import INPUTS, change, check, fail, refuse, uptime, wait_for
-from service import Container
 from system import listens, read_text, run_docker, try_change
 
 # `prepare_stop` writes these files for the later steps: wsrep_incoming_addresses, and the result of `mark_data`.
@@ -37,6 +37,10 @@ def print_caveat():
     print(
         "; its sessions end" + (", and it may need a full copy (SST)" if isinstance(find_node(), ContainerNode) else "")
     )
+
+
+def require_rejoin():
+    find_node().require_rejoin()
 
 
 def require_all(*members):

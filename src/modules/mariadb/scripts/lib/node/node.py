@@ -11,6 +11,7 @@ from functools import cached_property
 
 from client import PORT, Client
 from diagnosis import hide_secrets
+from discovery import find_service
 from files import read_untrusted, remove_file, replace_file
 from galera import (
     NO_UUID,
@@ -23,8 +24,7 @@ from galera import (
     read_state,
 )
 from script import INPUTS, fail, refuse, wait_for
-from service import Container, find_service
-from system import execute, list_names, listens, read_arguments, read_text, run, try_change
+from system import execute, is_ours, list_names, listens, read_arguments, read_text, run, try_change
 from volumes import contains, list_service_volumes
 
 UNIT = "mariadb.service"
@@ -39,7 +39,7 @@ SHUTDOWN_SECONDS = 60
 
 
 def is_deployed():
-    return read_text(CONFIG).startswith("# Written by keybuzz")
+    return is_ours(CONFIG)
 
 
 class Node(Client):
@@ -50,7 +50,7 @@ class Node(Client):
     @property
     def exists(self):
         """False on a host that has no node yet."""
-        return self.service.is_adopted or os.path.isfile(CONFIG)
+        return self.service.is_adopted or is_deployed()
 
     @cached_property
     def defaults(self):
@@ -294,7 +294,7 @@ class ContainerNode(Node):
 
 
 def make_node(service):
-    return ContainerNode(service) if isinstance(service, Container) else UnitNode(service)
+    return ContainerNode(service) if service.container else UnitNode(service)
 
 
 def find_node():

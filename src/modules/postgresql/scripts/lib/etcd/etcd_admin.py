@@ -5,10 +5,10 @@ import http.client
 import json
 import os
 from base64 import b64decode
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 
-from rest_api import read_quota
-from script import SECRETS, check, fact
+from rest_api import fetch, list_others, read_quota
+from script import INPUTS, SECRETS, check, fact, refuse
 
 REQUEST_SECONDS = 300
 
@@ -93,3 +93,26 @@ def replace_member(address, port, peer_url):
                 return
             node.ask("cluster/member/remove", {"ID": member["ID"]})
     node.ask("cluster/member/add", {"peerURLs": [peer_url]})
+
+
+def find_peer(port):
+    """Returns the address of another node through which this host can rejoin, or None.
+
+    Any other node will do. But all of them must be healthy and accept our password, or the cluster would lose its
+    majority while this host's etcd is stopped.
+    """
+    with suppress(OSError, ValueError, LookupError):
+        if all(fetch(address, port, "/health")[0] == 200 and Node(address, port).headers for address in list_others()):
+            return list_others()[-1]
+    return None
+
+
+def require_new_member(port):
+    """Checks that this host has never been in the cluster. A member that has lost its data could vote twice."""
+    for address in list_others():
+        with suppress(OSError):
+            if f"http://{INPUTS['address']}:{port}" in fetch(address, port, "/v3/cluster/member/list", "{}")[1]:
+                refuse(
+                    f"{INPUTS['host']} is already part of the etcd cluster, but its data is gone.",
+                    "It can only rejoin while etcd is healthy on both other nodes. Bring those back, then try again.",
+                )

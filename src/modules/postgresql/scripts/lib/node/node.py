@@ -3,11 +3,11 @@
 import re
 import sys
 
+from discovery import find_service
 from json_values import look_up
 from rest_api import PATRONI_PORT, read_name, request_promotion
 from script import INPUTS, SECRETS
-from service import find_service
-from system import find_listening_pid, read_arguments, read_text
+from system import find_listening_pid, is_ours, read_arguments, read_text
 
 PATRONI_UNIT = "patroni.service"
 PATRONI_FILE = "/etc/patroni/config.yml"
@@ -15,8 +15,8 @@ PATRONI_FILE = "/etc/patroni/config.yml"
 
 def read_own_store():
     """Returns `raft` or `etcd3` from the configuration that KeyBuzz has written. Returns None for an adopted node."""
-    match = re.search(r"^# Written by keybuzz.*?^(raft|etcd3):$", read_text(PATRONI_FILE), re.MULTILINE | re.DOTALL)
-    return match and match[1]
+    match = re.search(r"(?m)^(raft|etcd3):$", read_text(PATRONI_FILE))
+    return match[1] if match and is_ours(PATRONI_FILE) else None
 
 
 class Node:

@@ -1,14 +1,13 @@
 """Reports which PostgreSQL answers at each endpoint of this proxy."""
 
-import os
-import sys
 from glob import glob
 
 from diagnosis import report_start_error
+from discovery import find_service
 from script import fact
-from service import find_service, read_adoptions
+from service import read_adoptions
 from sql_status import report_endpoint
-from system import find_listening_pid
+from system import find_listening_pid, is_ours
 
 ENDPOINTS = {"write": 5432, "read": 5433, "pooler": 6432}
 OWN_FRAGMENT = "/etc/haproxy/conf.d/30-postgresql.cfg"
@@ -20,11 +19,7 @@ def is_absent(name):
     """True if somebody else has set up this proxy without that endpoint. False if the endpoint is only stopped."""
     known = [one for one, port in ENDPOINTS.items() if port in read_adoptions() or find_listening_pid(port)]
     is_enabled = name == "pooler" and glob("/etc/systemd/system/*.wants/pgbouncer*.service")
-    return "write" in known and name not in known and not is_enabled and not os.path.exists(OWN_FRAGMENT)
-
-
-def lacks_endpoint(name):
-    sys.exit(not is_absent(name))
+    return "write" in known and name not in known and not is_enabled and not is_ours(OWN_FRAGMENT)
 
 
 def report():

@@ -8,11 +8,12 @@ from glob import glob
 from urllib.parse import urlsplit
 
 from diagnosis import report_cut_off, report_error, report_start_error
+from discovery import find_service
 from json_values import look_up
 from node import Node, read_own_store
 from rest_api import PATRONI_PORT, fetch, list_others, read_quota
 from script import INPUTS, SECRETS, fact, fact_if_set
-from service import Unit, find_service, read_adoptions
+from service import Unit, read_adoptions
 from sql_client import POSTGRES_PORT
 from sql_status import report_postgresql
 from system import find_listening_pid, read_text
@@ -148,7 +149,8 @@ def find_detached_unit(service):
     """
     paths = glob("/etc/systemd/system/*.wants/*.service") if service.container else []
     units = (Unit(os.path.basename(path)) for path in paths if "docker run" in read_text(path))
-    return next((unit.name for unit in units if unit.abandoned_container == service.container), None)
+    ending = (unit for unit in units if unit.properties["RemainAfterExit"] == "no")
+    return next((unit.name for unit in ending if unit.detached_container == service.container), None)
 
 
 def report_disks(service, directory):

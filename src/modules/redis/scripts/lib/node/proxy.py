@@ -7,11 +7,11 @@ from glob import escape, glob
 from itertools import pairwise
 
 from diagnosis import report_start_error
+from discovery import find_process, find_service
 from entry import judge
 from resp import ERRORS, REDIS_PORT, ReplyError, ask_redis, parse_info
 from script import call_within, fact, fact_if_set, uptime
-from service import find_process, find_service
-from system import read_arguments, read_parent, read_start_time, read_text, run
+from system import is_ours, read_arguments, read_parent, read_start_time, read_text, run
 
 OWN_FRAGMENT = "/etc/haproxy/conf.d/40-redis.cfg"
 STATS_PORT = 8404
@@ -44,13 +44,6 @@ class Entry:
 
     def judge(self):
         return "stale" if self.verdict == "follows" and self.is_stale() else self.verdict
-
-
-def print_entry(*members):
-    """Prints the verdict and the PID of HAProxy's master, then `file`, then each of `files`. Or prints nothing."""
-    with suppress(OSError, LookupError):
-        entry = Entry(members)
-        print(f"{entry.judge()} {entry.main_pid}", entry.file, *entry.files, sep="\n")
 
 
 def report_servers():
@@ -100,10 +93,10 @@ def report_updater():
 
 def report(address, *members):
     report_route(address)
-    is_ours = os.path.isfile(OWN_FRAGMENT)
-    fact("proxy.ours", "yes" if is_ours else "no")
+    is_deployed = is_ours(OWN_FRAGMENT)
+    fact("proxy.ours", "yes" if is_deployed else "no")
     with suppress(OSError, LookupError):
         entry = Entry(members)
         # For our own HAProxy, a deploy keeps track of a pending reload.
-        fact("proxy.entry", entry.verdict if is_ours else entry.judge())
+        fact("proxy.entry", entry.verdict if is_deployed else entry.judge())
     report_updater()

@@ -5,6 +5,7 @@ import os
 from files import format_now
 from roles import read_info, require_primary, start_with_role, wait_for_copy
 from script import applying, change, check, fact, fail, refuse
+from service import STOP_SECONDS
 from settings import (
     find_config_on_host,
     find_data_directory,
@@ -76,7 +77,7 @@ class Start:
         change("service", sentinel.name, "stopped")
         if not applying():
             return
-        sentinel.stop()
+        sentinel.stop(STOP_SECONDS)
         primary, epoch = read_sentinel_file(sentinel, self.members)
         if (epoch or 0) >= self.epoch and primary != self.primary:
             refuse(f"The Sentinels have promoted {primary} since the plan.", "Resume the run to get a new plan.")
@@ -99,7 +100,7 @@ class Start:
             redis.require_stoppable()
             change("service", redis.name, "stopped")
             if applying():
-                redis.stop()
+                redis.stop(STOP_SECONDS)
         self.edit_config(redis, save_role, self.own, self.primary)
         self.edit_config(find_sentinel(), save_primary, self.primary, *self.members)
 
@@ -161,7 +162,7 @@ def set_aside(node, own, primary):
     change("service", node.service.name, "stopped")
     change("directory", node.directory, "its files are kept in damaged-<date> there")
     if applying():
-        node.service.stop()
+        node.service.stop(STOP_SECONDS)
         node.keep_files("damaged", "mv", "--target-directory")
 
 

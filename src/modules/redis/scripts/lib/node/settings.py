@@ -2,14 +2,21 @@
 
 import os
 import re
+from fnmatch import fnmatch
 
+from discovery import find_service
 from files import read_regular_file, replace_file
 from resp import REDIS_PORT, SENTINEL_PORT, resolve
-from service import find_service, read_adoptions
+from service import read_adoptions
+from system import is_ours, list_names
 
 # The data directory of a node that KeyBuzz has deployed.
 DATA = "/opt/keybuzz/redis/data"
 INCLUDE_DEPTH_MAX = 8
+# The usual name of each data file, by the setting that names the file.
+DATA_FILES = {"dbfilename": "dump.rdb", "appendfilename": "appendonly.aof", "appenddirname": "appendonlydir"}
+# The files `<this path>.redis` and `<this path>.sentinel` exist while a restore keeps that program stopped.
+HOLD_FILE = "/var/lib/keybuzz/redis.hold"
 
 
 def find_redis():
@@ -22,7 +29,7 @@ def find_sentinel():
 
 def is_deployed():
     """True if KeyBuzz has deployed this host's Redis, and false if it is adopted or not installed."""
-    return os.path.isfile("/etc/redis/keybuzz.conf") and REDIS_PORT not in read_adoptions()
+    return is_ours("/etc/redis/keybuzz.conf") and REDIS_PORT not in read_adoptions()
 
 
 def split_words(line):
@@ -35,13 +42,22 @@ def find_config(service):
     return os.path.join(service.working_directory, files[-1]) if files else None
 
 
+def expand_pattern(service, path):
+    """Returns the files for a path such as /etc/redis/conf.d/*.conf, as the service sees them."""
+    folder, pattern = os.path.split(path)
+    if "*" not in pattern or not (on_host := service.host_path(folder)):
+        return [path]
+    return [f"{folder}/{name}" for name in list_names(on_host) if fnmatch(name, pattern)]
+
+
 def read_directives(service, path, depth=0):
     """Yields the words of each line in a configuration file, with included files in their place. Raises OSError."""
     if depth > INCLUDE_DEPTH_MAX:
         raise OSError(f"{path} includes itself")
     for words in filter(None, map(split_words, service.read_file(path).splitlines())):
         if words[0].lower() == "include" and words[1:]:
-            yield from read_directives(service, os.path.join(service.working_directory, words[1]), depth + 1)
+            for included in expand_pattern(service, os.path.join(service.working_directory, words[1])):
+                yield from read_directives(service, included, depth + 1)
         else:
             yield words
 
@@ -73,7 +89,9 @@ def find_data_directory(service, settings):
     if is_deployed() or not service.exists:
         return DATA
     if settings is None:
-        return None
+        # An argument overrides the file that we can't read.
+        named = re.findall(r" --dir +(/\S+)", service.command_line)
+        return service.host_path(named[-1]) if named else None
     return service.host_path(os.path.normpath(os.path.join(service.working_directory, settings.get("dir", "."))))
 
 
@@ -82,8 +100,7 @@ def list_data_files(directory, settings=None):
 
     Without `settings`, the files have their usual names.
     """
-    defaults = {"dbfilename": "dump.rdb", "appendfilename": "appendonly.aof", "appenddirname": "appendonlydir"}
-    names = [os.path.basename((settings or {}).get(setting, name)) for setting, name in defaults.items()]
+    names = [os.path.basename((settings or {}).get(setting, name)) for setting, name in DATA_FILES.items()]
     return [path for name in names if name.strip(".") and os.path.lexists(path := f"{directory}/{name}")]
 
 

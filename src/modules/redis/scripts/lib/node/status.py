@@ -21,6 +21,7 @@ from script import fact
 from sentinels import choose_name, list_peers
 from settings import (
     DATA,
+    HOLD_FILE,
     find_data_directory,
     find_redis,
     find_sentinel,
@@ -65,8 +66,6 @@ START_ERRORS = (
     "Bad directive|wrong number of arguments|Unrecognized sentinel"
     "|bind: |Permission denied|No space left|Read-only file"
 )
-# This file exists while a restore keeps Sentinel stopped.
-RESTORE_HOLD = "/var/lib/keybuzz/redis.hold.sentinel"
 
 
 def report_pairs(pairs):
@@ -155,7 +154,7 @@ def report_data(service, settings, info):
             fact("redis.written", find_last_write(directory, settings))
     if is_deployed() and not has_data():
         fact("redis.empty", DATA)
-    if os.path.exists(RESTORE_HOLD):
+    if os.path.exists(f"{HOLD_FILE}.sentinel"):
         fact("redis.restoring", "yes")
 
 

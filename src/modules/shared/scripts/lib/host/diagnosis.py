@@ -22,7 +22,7 @@ def report_error(key, text):
     fact_if_set(f"{key}.error", hide_secrets(text))
 
 
-def report_start_error(key, service, known_errors, log=None):
+def report_start_error(key, service, known_errors=ERROR_WORDS, log=None):
     """Reports the cause if the service has failed. `log` is the end of its log, which is read by default.
 
     The cause is the last line that matches the regular expression `known_errors`, or else the last line that looks like

@@ -1,75 +1,107 @@
-"""Finds the service behind a port, and hides whether that service is a systemd unit or a Docker container.
+"""A service is a systemd unit or a Docker container, and all services have the same methods.
 
     service = find_service(6379, "redis-server.service")
     service.stop()
     path = service.host_path("/data")
 
-An object keeps the service's configuration as it was when the script first asked for it.
+discovery.py finds services, and container.py has the classes for containers. An object keeps the service's
+configuration as it was when the script first asked for it.
 """
 
 import os
 import pwd
 import re
-import sys
+import time
 from contextlib import suppress
 from functools import cached_property
 
-from files import FILE_BYTES_MAX, read_regular_file
+from files import flush, read_regular_file, remove_file, replace_file
 from script import fail, refuse, wait_for
-from system import (
-    ask_docker,
-    docker_runs,
-    execute,
-    find_listening_pid,
-    list_processes,
-    read_cgroup,
-    read_parent,
-    read_start_time,
-    read_text,
-    read_user_id,
-    run,
-    run_docker,
-    show_unit,
-    try_change,
-)
+from system import execute, read_text, read_user_id, run, show_unit, try_change
+from volumes import find_volumes, list_boot_volumes, require_volumes
 
 # `adopt` writes this file. It has a line for each port, such as `6379 docker redis`.
 ADOPTED_SERVICES = "/var/lib/keybuzz/services"
-# The name must not start with `-` or contain `*`, because systemctl would take it for an option or a pattern.
-UNIT_CGROUP = re.compile(r".*/([A-Za-z0-9_][A-Za-z0-9_:.@\\-]*\.service)")
-CONTAINER_CGROUP = re.compile(r"/docker[-/]([0-9a-f]{64})")
-# A service is killed if it has not stopped after this time. Docker's default of 10 s is too short for a database.
+# A database gets this long to save its data when it stops. Docker's default of 10 s is too short for that.
 STOP_SECONDS = 300
 # A process that has ended with one of these statuses was stopped or killed, so its log has no error to show.
 HARMLESS_STATUSES = ("", "0", "9", "15", "137", "143")
 # The ID of systemd's journal message "Main process exited".
 PROCESS_EXIT_MESSAGE = "98e322203f7a4ed290d09fe03c09fe15"
+# The drop-in of a drill, in the folder `<unit>.d`. systemd applies drop-ins by name, so this one overrides the others.
+RUNTIME_UNITS, DRILL_DROP_IN = "/run/systemd/system", "zz-keybuzz-drill.conf"
+
+
+def read_adoptions():
+    """Returns the runtime and the name of each adopted service, by port."""
+    lines = map(str.split, read_text(ADOPTED_SERVICES).splitlines())
+    return {int(port): service for port, *service in filter(None, lines)}
 
 
 class Service:
     """What units and containers have in common. `name` is the name that people use for the service."""
 
+    # The name of the service's container, and the paths on the host that the container may write to.
+    container = None
+    writable_paths = ()
+
     def __init__(self, name):
         self.name = name
+        # What `docker inspect` shows of the service's container.
+        self.details = {}
+
+    @property
+    def identity(self):
+        """A text such as `docker|redis|redis`, by which `recall_service` finds this service even if it is stopped."""
+        return f"{self.runtime}|{self.name}|{self.container or ''}"
+
+    @property
+    def is_adopted(self):
+        return [self.runtime, self.name] in read_adoptions().values()
+
+    @property
+    def data_paths(self):
+        """The paths on the host where the service may keep data.
+
+        These paths are unknown for an adopted unit, and for an adopted container that Docker can't inspect. In those
+        cases, the result is every local volume that is mounted at boot.
+        """
+        return list_boot_volumes() if self.is_adopted and not self.details else self.mounted_paths
 
     def fail(self, action):
         """Ends the script because the service did not do something, such as "start"."""
         host = os.uname().nodename.partition(".")[0]
         fail(f"{self.name} did not {action}.", f"See logs {host} {self.name}.")
 
-    @property
-    def is_adopted(self):
-        return [self.runtime, self.name] in read_adoptions().values()
+    def require_startable(self):
+        """Refuses a service that would start without its data."""
+        require_volumes(find_volumes(*self.data_paths))
+
+    def require_restartable(self):
+        """Refuses a service that must not be stopped, or that could not be started again."""
+        self.require_stoppable()
+        self.require_startable()
+
+    def is_up(self):
+        return self.read_uptime() is not None
 
     def start(self):
         if not self.try_start():
             self.fail("start")
 
-    def stop(self, seconds=STOP_SECONDS):
-        """Stops the service, and waits until it has no process. The service is killed after that many seconds."""
+    def stop(self, seconds=None, is_patient=True):
+        """Stops the service, and waits until it has ended. The service is killed after that many seconds.
+
+        Without `seconds`, a unit has its own timeout. A container then gets STOP_SECONDS if `is_patient` is true, and
+        its own timeout otherwise.
+        """
         self.require_stoppable()
-        if not self.try_stop(seconds) or not wait_for(self.is_down, 60):
+        if not self.try_stop(seconds, is_patient):
             self.fail("stop")
+
+    def execute(self, command, stdin="", seconds=10):
+        """Runs a client program where the service is installed, and returns what `system.execute` returns."""
+        return execute(self.build_command(command), stdin, seconds)
 
     def read_file(self, path):
         """Returns the text of a file as the service sees it. Raises OSError if the file can't be read."""
@@ -82,9 +114,8 @@ class Unit(Service):
     """A systemd unit whose program runs directly on the host."""
 
     runtime = "systemd"
-    # The name of the service's container, and the paths on the host that the container may write to.
-    container = None
-    writable_paths = ()
+    # What `try_reload` does to the service, in the words of a plan.
+    reload_action = "reload"
 
     @property
     def boot_unit(self):
@@ -108,11 +139,19 @@ class Unit(Service):
         return match[1] if match else ""
 
     @property
-    def abandoned_container(self):
-        """The name of a container that the unit starts with `docker run -d`, after which the unit ends. Or None."""
-        is_detached = re.search(r"docker( container)? run( .*)? (-[it]*d[it]*|--detach) ", self.command_line)
-        name = re.search(r"--name[= ](\S+)", self.command_line)
-        return name[1] if is_detached and name and self.properties["RemainAfterExit"] == "no" else None
+    def is_enabled(self):
+        return run("systemctl", "is-enabled", "--", self.name) is not None
+
+    @property
+    def is_detached(self):
+        """True if the unit starts a container with `docker run -d`. That command returns at once."""
+        return bool(re.search(r"docker( container)? run( .*)? (-[it]*d[it]*|--detach) ", self.properties["ExecStart"]))
+
+    @property
+    def detached_container(self):
+        """The name of the container that the unit starts with `docker run -d`, or None."""
+        name = re.search(r"--name[= ](\S+)", self.properties["ExecStart"])
+        return name[1] if name and self.is_detached else None
 
     @property
     def working_directory(self):
@@ -127,15 +166,16 @@ class Unit(Service):
         """Returns where a path of the service is on the host, without links. Returns None if that is unknown."""
         # While such a unit is stopped, it has no container that could show its mounts.
         runs_container = re.match(r"\S*docker ", self.command_line)
-        return None if runs_container else os.path.realpath(path)
+        return None if runs_container or not path else os.path.realpath(path)
 
     def find_pid(self):
         """Returns the PID of the service's main process, or 0 without such a process."""
         return int(show_unit(self.name, "MainPID")["MainPID"] or 0)
 
-    def execute(self, command, stdin="", seconds=10):
-        """Runs a client program where the service is installed, and returns what `system.execute` returns."""
-        return execute(command, stdin, seconds)
+    def build_command(self, command, user=""):
+        """Returns the command that runs a program where the service is installed. `user` is a name or `UID:GID`."""
+        name = pwd.getpwuid(int(user.partition(":")[0])).pw_name if ":" in user else user
+        return command if name in ("", "root") else ["runuser", "-u", name, "--", *command]
 
     def execute_like(self, pid, command, stdin="", seconds=10):
         """Like `execute`, but only where this process of the service runs, and as its user.
@@ -143,28 +183,88 @@ class Unit(Service):
         Use this if the command comes from the process's command line. Otherwise a process in a Kubernetes pod could
         make us run its command as root on the host.
         """
-        with suppress(OSError, KeyError, TypeError):
+        with suppress(OSError, KeyError, ValueError):
             if os.path.samefile(f"/proc/{pid}/root", "/"):
-                user = pwd.getpwuid(read_user_id(pid)).pw_name
-                return execute(["runuser", "-u", user, "--", *command], stdin, seconds)
+                return execute(self.build_command(command, f"{read_user_id(pid)}:"), stdin, seconds)
         return 1, "", "the process is not on this host"
+
+    def execute_aside(self, command):
+        """Like `execute`, but it also works while the service is stopped. The program must not need the network."""
+        return self.execute(command)
 
     def require_stoppable(self):
         if re.match(r"(docker|containerd|sshd?|systemd-[^.@]+)([.@]|$)", self.name):
             refuse(f"The whole host depends on {self.name}, so KeyBuzz never stops it.", "Stop it on the host.")
 
-    def try_start(self):
+    def try_start(self, action="start"):
         # This clears systemd's limit for repeated starts, because the cause of earlier failures may be gone.
         run("systemctl", "reset-failed", self.name)
-        return try_change("systemctl", "start", self.name)
+        return try_change("systemctl", action, self.name)
 
-    def try_stop(self, seconds):
-        if not try_change("systemctl", "stop", "--no-block", self.name):
-            return self.is_down()
+    def try_restart(self, is_patient=True):
+        return self.try_start("restart")
+
+    def try_reload(self):
+        """Makes the service load its configuration again. A unit can do that without ending its sessions."""
+        return self.try_start("reload-or-restart")
+
+    def try_stop(self, seconds, is_patient):
+        if seconds is None:
+            # Such a unit leaves processes behind on purpose, as K3s does with its containers.
+            keeps_processes = show_unit(self.name, "KillMode")["KillMode"] == "process"
+            return try_change("systemctl", "stop", self.name) and (keeps_processes or wait_for(self.is_down, 60))
         # Some units wait for ever, and a database may ignore SIGTERM. The process may end just before the signal.
-        if not wait_for(self.is_down, seconds):
+        if try_change("systemctl", "stop", "--no-block", self.name) and not wait_for(self.is_down, seconds):
             run("systemctl", "kill", "--signal=KILL", self.name)
-        return True
+        return wait_for(self.is_down, 60)
+
+    def try_kill(self):
+        return try_change("systemctl", "kill", "--signal=KILL", "--kill-whom=all", self.name)
+
+    def try_disable(self):
+        """Keeps the service from starting at the next boot."""
+        return try_change("systemctl", "--quiet", "disable", self.name)
+
+    def set_drop_in(self, directory, name, text=None):
+        """Writes a drop-in of the unit, or removes that drop-in if there is no text."""
+        folder = f"{directory}/{self.name}.d"
+        os.makedirs(folder, exist_ok=True)
+        if text:
+            replace_file(f"{folder}/{name}", f"# Written by keybuzz.\n{text}\n", mode=0o644)
+        else:
+            remove_file(f"{folder}/{name}")
+            # The folder may have other drop-ins.
+            with suppress(OSError):
+                os.rmdir(folder)
+        if not try_change("systemctl", "daemon-reload"):
+            self.fail("get its new settings")
+
+    def forbid_restart(self):
+        """Keeps the supervisor from restarting the service after it is killed, until `allow_restart` or a reboot."""
+        self.set_drop_in(RUNTIME_UNITS, DRILL_DROP_IN, "[Service]\nRestart=no")
+        if show_unit(self.name, "Restart")["Restart"] != "no":
+            fail(
+                f"systemd would restart {self.name} at once, so there would be no failover. It was not killed.",
+                f"See systemctl cat {self.name} on the host: another drop-in overrides ours.",
+            )
+
+    def allow_restart(self):
+        self.set_drop_in(RUNTIME_UNITS, DRILL_DROP_IN)
+
+    def hold(self, marker):
+        """Keeps a stopped service from starting, even at a boot, until `release`. The file `marker` must exist."""
+        self.set_drop_in("/etc/systemd/system", "keybuzz-restore.conf", f"[Unit]\nConditionPathExists=!{marker}")
+        flush("/etc")
+
+    def release(self, marker):
+        self.set_drop_in("/etc/systemd/system", "keybuzz-restore.conf")
+        flush("/etc")
+
+    def read_uptime(self):
+        """Returns for how many seconds the service has been running, or None if it is not running."""
+        state = show_unit(self.name, "ActiveState", "ActiveEnterTimestampMonotonic")
+        is_active = state["ActiveState"] in ("active", "reloading")
+        return time.monotonic() - int(state["ActiveEnterTimestampMonotonic"] or 0) / 1e6 if is_active else None
 
     def is_down(self):
         """True if the service has no process, and systemd is not about to start one."""
@@ -194,182 +294,10 @@ class Unit(Service):
         """Returns the last lines that the service has written since the boot, without systemd's messages about it."""
         return read_journal(lines, f"_SYSTEMD_UNIT={self.name}")
 
+    def read_full_log(self, lines):
+        """Like `log`, but with times, earlier boots and systemd's messages. Returns None if it can't be read."""
+        return run("journalctl", "--no-pager", "--quiet", f"--lines={lines}", "--unit", self.name, seconds=60)
+
 
 def read_journal(lines, *arguments):
     return run("journalctl", "--no-pager", "--quiet", "--boot", f"--lines={lines}", "--output=cat", *arguments) or ""
-
-
-class Container(Service):
-    """A container that Docker supervises. The class Unit documents the methods and properties."""
-
-    runtime = "docker"
-    boot_unit = "docker.service"
-    # We only learn of a container that runs or is adopted. If Docker doesn't show it, Docker may just be stopped.
-    exists = True
-
-    def __init__(self, name, details=None):
-        super().__init__(name)
-        self.container = name
-        self.details = details or self.inspect()
-
-    def inspect(self):
-        """Returns what `docker inspect` shows now. The result is empty if Docker doesn't answer."""
-        return ask_docker(f"/containers/{self.container}/json") or {}
-
-    @property
-    def command_line(self):
-        return " ".join([self.details.get("Path", ""), *self.details.get("Args", [])])
-
-    @property
-    def working_directory(self):
-        return self.details.get("Config", {}).get("WorkingDir") or "/"
-
-    @property
-    def mounts(self):
-        """Pairs of a path in the container and its path on the host. A mount comes before the mounts above it."""
-        return sorted(
-            ((mount["Destination"], mount["Source"]) for mount in self.details.get("Mounts", [])), reverse=True
-        )
-
-    @property
-    def mounted_paths(self):
-        return [source for _, source in self.mounts if source]
-
-    @property
-    def writable_paths(self):
-        return [mount["Source"] for mount in self.details.get("Mounts", []) if mount["Source"] and mount.get("RW")]
-
-    def host_path(self, path):
-        for inside, outside in self.mounts:
-            if outside and f"{path}/".startswith(f"{inside}/"):
-                found, mount = os.path.realpath(outside + path.removeprefix(inside)), os.path.realpath(outside)
-                # With a link or `..`, the container could otherwise choose any file of the host.
-                return found if os.path.commonpath([found, mount]) == mount else None
-        return None
-
-    def read_file(self, path):
-        if self.host_path(path):
-            return super().read_file(path)
-        text = run_docker("exec", self.container, "head", "-c", str(FILE_BYTES_MAX), "--", path, seconds=5)
-        if text is None:
-            raise OSError(f"{self.container} can't read {path}")
-        return text
-
-    def find_pid(self):
-        return self.inspect().get("State", {}).get("Pid", 0)
-
-    def execute(self, command, stdin="", seconds=10):
-        if not docker_runs():
-            return 1, "", "Docker is stopped"
-        return execute(["docker", "exec", "--interactive", self.container, *command], stdin, seconds)
-
-    def execute_like(self, pid, command, stdin="", seconds=10):
-        return self.execute(command, stdin, seconds)
-
-    def build_twin_command(self, name, options, command):
-        """Returns the command that runs a program in a temporary container, with this container's image and mounts.
-
-        That also works while this container is stopped. A leftover container with the same name is removed.
-        """
-        run_docker("rm", "--force", "--volumes", name)
-        shared = ["--rm", "--name", name, "--network", "host", "--no-healthcheck", "--volumes-from", self.container]
-        program, *arguments = command
-        return ["docker", "run", *shared, *options, "--entrypoint", program, self.details.get("Image", ""), *arguments]
-
-    def require_stoppable(self):
-        if self.details.get("HostConfig", {}).get("AutoRemove"):
-            refuse(f"Stopping the container {self.name} would delete it.", "Recreate it without --rm, then try again.")
-
-    def try_start(self):
-        return docker_runs() and try_change("docker", "start", self.container)
-
-    def try_stop(self, seconds):
-        return docker_runs() and try_change("docker", "stop", "-t", str(seconds), self.container)
-
-    def is_down(self):
-        return self.inspect().get("State", {}).get("Status") in ("created", "exited", "dead")
-
-    def has_failed(self):
-        return self.inspect().get("State", {}).get("ExitCode", 0) not in (0, 137, 143)
-
-    def was_restarted(self):
-        return self.inspect().get("RestartCount", 0) > 0
-
-    def log(self, lines):
-        return run_docker("logs", "--tail", str(lines), self.container) or ""
-
-
-class ContainerInUnit(Container):
-    """A container that a systemd unit runs with `docker run`. The unit would undo a `docker stop`."""
-
-    runtime = "systemd"
-
-    def __init__(self, container, unit):
-        super().__init__(container.container, container.details)
-        self.name = self.boot_unit = unit.name
-        self.require_stoppable, self.try_start, self.try_stop = unit.require_stoppable, unit.try_start, unit.try_stop
-        self.is_down, self.has_failed, self.log = unit.is_down, unit.has_failed, unit.log
-        self.was_restarted = unit.was_restarted
-
-
-def find_container(container_id):
-    """Returns the service for a running container, or None if Docker doesn't answer."""
-    if not (details := ask_docker(f"/containers/{container_id}/json")):
-        return None
-    container = Container(details["Name"].removeprefix("/"), details)
-    # No `docker run` owns a detached container, although a failing unit may try such a command every few seconds.
-    client = r"start (-a|--attach) |run .*--name[= ]" if details["Config"]["AttachStdout"] else r"start (-a|--attach) "
-    for pid in list_processes(rf"\S*docker ({client}){re.escape(container.name)} "):
-        if read_user_id(pid) == 0 and (unit := UNIT_CGROUP.fullmatch(read_cgroup(pid))):
-            return ContainerInUnit(container, Unit(unit[1]))
-    return container
-
-
-def find_listener(port):
-    """Returns the service that listens on the TCP port. Returns None if no unit or container listens there."""
-    if (pid := find_listening_pid(port)) is None:
-        return None
-    group = read_cgroup(pid)
-    if container := CONTAINER_CGROUP.search(group):
-        return find_container(container[1])
-    if not (unit := UNIT_CGROUP.fullmatch(group)):
-        return None
-    if unit[1] != "docker.service":
-        return Unit(unit[1])
-    # The listener is docker-proxy, so a container has published the port.
-    for listed in ask_docker("/containers/json") or []:
-        if any(published.get("PublicPort") == port for published in listed["Ports"] or []):
-            return find_container(listed["Id"])
-    return None
-
-
-def find_process(port):
-    """Returns the PID of the program that serves a TCP port, also behind Docker's proxy, or None."""
-    pid = find_listening_pid(port)
-    if read_text(f"/proc/{pid}/comm") != "docker-proxy\n":
-        return pid
-    if not (service := find_listener(port)) or not (main := service.find_pid()):
-        return None
-    children = [child for child in list_processes("") if read_parent(child) == main]
-    return int(max(children, key=read_start_time, default=main))
-
-
-def print_process(port):
-    """Prints the result of `find_process`. Exits with 1 if there is no process."""
-    print(find_process(int(port)) or sys.exit(1))
-
-
-def read_adoptions():
-    """Returns the runtime and the name of each adopted service, by port."""
-    lines = map(str.split, read_text(ADOPTED_SERVICES).splitlines())
-    return {int(port): service for port, *service in filter(None, lines)}
-
-
-def make_service(runtime, name):
-    """Returns the service whose `runtime` and `name` were saved earlier."""
-    return Container(name) if runtime == "docker" else Unit(name)
-
-
-def find_service(port, own_unit):
-    """Returns the service that listens on the port, or else the port's adopted service, or else `own_unit`."""
-    return find_listener(port) or make_service(*read_adoptions().get(port, ("systemd", own_unit)))

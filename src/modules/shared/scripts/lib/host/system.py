@@ -7,10 +7,10 @@ import time
 from _socket import AF_UNIX, socket
 from functools import cache
 
-from script import uptime
+from script import refuse, show_reply, uptime
 
 # `ss` prints a process as ("name",pid=1,fd=3). A process chooses its own name, but `ss` ends the name before a `)`.
-SOCKET_PROCESS = re.compile(r'\("[^)]*",pid=(\d+),fd=\d+\)')
+SOCKET_PROCESS = re.compile(r'\("([^)]*)",pid=(\d+),fd=\d+\)')
 FIRST_USER_ID = 1000
 DOCKER_SECONDS = 10
 CONNECT_SECONDS = 2
@@ -45,9 +45,7 @@ def run(*command, seconds=10):
 def try_change(*command):
     """Runs a program without a timeout, and returns True if it succeeds. The program's errors go into the run log."""
     status, _, errors = execute(command, seconds=None)
-    for line in errors.splitlines():
-        # The indentation keeps a program from printing a line of our protocol.
-        print("", line, flush=True)
+    show_reply(errors)
     return status == 0
 
 
@@ -68,10 +66,15 @@ def list_names(directory):
         return []
 
 
+def show_units(units, *names):
+    """Returns these properties of each systemd unit, by name. A unit may be a pattern such as `*.service`."""
+    blocks = (run("systemctl", "show", "--all", "--property", ",".join(names), "--", *units) or "").split("\n\n")
+    return [dict.fromkeys(names, "") | dict(re.findall(r"(?m)^(\w+)=(.*)", block)) for block in blocks]
+
+
 def show_unit(unit, *names):
     """Returns these properties of a systemd unit by name. They are empty if systemd doesn't answer."""
-    lines = (run("systemctl", "show", "--property", ",".join(names), "--", unit) or "").splitlines()
-    return dict.fromkeys(names, "") | dict(line.split("=", 1) for line in lines if "=" in line)
+    return show_units([unit], *names)[0]
 
 
 def docker_runs():
@@ -111,9 +114,11 @@ def read_cgroup(pid):
     """Returns the control group of a process, without the groups that a unit or container has made below its own.
 
     The result is `login` for a process that somebody has started in a session, as a user's unit or with cron.
+    The result is only empty if the process has ended.
     """
-    match = re.search(r"^0::(.*?\.(?:service|scope)(?=/)|.*)", read_text(f"/proc/{pid}/cgroup"), re.MULTILINE)
-    group = match[1] if match else ""
+    text = read_text(f"/proc/{pid}/cgroup")
+    match = re.search(r"^0::(.*?\.(?:service|scope)(?=/)|.*)", text, re.MULTILINE)
+    group = match[1] if match else text and "unknown"
     has_login = read_text(f"/proc/{pid}/loginuid") not in ("", read_text("/proc/1/loginuid"))
     return "login" if has_login or group.startswith("/user.slice/") else group
 
@@ -136,8 +141,16 @@ def is_of_user(pid):
 
 
 @cache
-def list_sockets():
-    return (run("ss", "--no-header", "--listening", "--tcp", "--numeric", "--processes") or "").splitlines()
+def list_listeners():
+    """Returns the TCP port, the program and the PID of each process that listened when the script first asked."""
+    output = run("ss", "--no-header", "--listening", "--tcp", "--numeric", "--processes", seconds=None) or ""
+    sockets = re.findall(r"(?m)^(?:\S+ +){3}\S+:(\d+) (.*)", output)
+    return [(int(port), name, int(pid)) for port, rest in sockets for name, pid in SOCKET_PROCESS.findall(rest)]
+
+
+def list_open_ports():
+    """Returns the TCP ports on which a process listens, separated by commas."""
+    return ",".join({str(port): None for port, _, _ in list_listeners()})
 
 
 def find_listening_pid(port):
@@ -145,13 +158,12 @@ def find_listening_pid(port):
 
     The processes of ordinary users don't count, because any user can take a free port.
     """
-    lines = [line for line in list_sockets() if re.match(rf"(\S+\s+){{3}}\S+:{port}\s", line)]
-    return next((int(pid) for line in lines for pid in SOCKET_PROCESS.findall(line) if not is_of_user(pid)), None)
+    return next((pid for one, _, pid in list_listeners() if one == int(port) and not is_of_user(pid)), None)
 
 
 def listens(port):
     """True if a process listens on the TCP port right now, and that process is not an ordinary user's."""
-    list_sockets.cache_clear()
+    list_listeners.cache_clear()
     return find_listening_pid(port) is not None
 
 
@@ -160,7 +172,7 @@ def read_port_state(address, port):
     connection = socket()
     try:
         connection.settimeout(CONNECT_SECONDS)
-        connection.connect((address, port))
+        connection.connect((address, int(port)))
     except OSError as error:
         return "closed" if isinstance(error, ConnectionRefusedError) else "silent"
     finally:
@@ -181,8 +193,38 @@ def read_start_time(pid):
     return time.time() - uptime() + int(fields[19]) / os.sysconf("SC_CLK_TCK")
 
 
+def read_age(timestamp):
+    """Returns the seconds since one of Docker's timestamps, such as 2027-01-09T08:12:03.5Z."""
+    from datetime import datetime
+
+    return time.time() - datetime.fromisoformat(f"{timestamp[:19]}+00:00").timestamp()
+
+
 def list_processes(pattern):
     """Returns the PIDs of the processes whose command line starts with this regular expression."""
     matches = re.compile(pattern).match
     pids = filter(str.isdecimal, os.listdir("/proc"))
     return [pid for pid in pids if matches(read_text(f"/proc/{pid}/cmdline").replace("\0", " "))]
+
+
+def is_running(script):
+    """True if a shell script runs whose file name starts with this text, unless an ordinary user has started it."""
+    return not all(map(is_of_user, list_processes(rf"(\S*sh )?\S*/{script}")))
+
+
+def is_ours(path, mark="[#;] Written by keybuzz"):
+    """True if KeyBuzz has written this configuration file, which means that KeyBuzz has deployed the file's program.
+
+    This is the only way in which a host tells a deployed program from one that somebody else has set up. `mark` is a
+    regular expression for the start of a line that only our version of the file has.
+    """
+    return bool(re.search(f"(?m)^{mark}", read_text(path)))
+
+
+def require_alone(port, own, *members):
+    """Checks that the worker's choice of a new cluster still holds: the port is closed on all other nodes."""
+    if others := [member for member in members if member != own and read_port_state(member, port) != "closed"]:
+        refuse(
+            f"These nodes may already have a cluster, because port {port} is open or unreachable: {' '.join(others)}.",
+            "Bring them back if they are down. Then resume the run to get a new plan.",
+        )

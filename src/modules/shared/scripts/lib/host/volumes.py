@@ -5,7 +5,7 @@ import re
 import time
 from contextlib import suppress
 
-from script import fact, refuse
+from script import fact, fact_if_set, refuse
 from system import execute, list_names, read_text, run
 
 FSTAB = "/etc/fstab"
@@ -61,14 +61,39 @@ def list_volumes(path):
             yield point
 
 
+def find_volumes(*paths):
+    """Returns the mount points that these paths need, each once.
+
+    The path `/` needs none. Monitoring containers mount it, and they keep no data there.
+    """
+    resolved = [path for path in map(os.path.realpath, paths) if path != "/"]
+    return list(dict.fromkeys(point for path in resolved for point in list_volumes(path)))
+
+
+def list_boot_volumes():
+    """Returns the mount points of the local volumes that are mounted at boot."""
+    return [point for _, point, options, is_remote in read_fstab() if not is_remote and "noauto" not in options]
+
+
 def list_service_volumes(service, directory):
     """Returns the mount points that a service needs. `directory` is its data directory on the host.
 
     If `directory` is None, the data could be anywhere. Then every local volume that is mounted at boot counts.
     """
-    anywhere = [point for _, point, options, is_remote in read_fstab() if not is_remote and "noauto" not in options]
-    paths = [*([directory] if directory else anywhere), *service.mounted_paths]
-    return list(dict.fromkeys(point for path in paths for point in list_volumes(os.path.realpath(path))))
+    return find_volumes(*([directory] if directory else list_boot_volumes()), *service.mounted_paths)
+
+
+def list_unit_lines(*directories):
+    """Returns the lines of a drop-in with which a unit only starts if the volumes of these directories are mounted.
+
+    systemd finds the volumes above a path by itself. But it follows no link, and doesn't look below the path.
+    """
+    lines = ["# Written by keybuzz.", "[Unit]"]
+    for path in map(os.path.realpath, directories):
+        for point in [path, *(point for point in list_volumes(path) if not contains(point, path))]:
+            word = point.replace("%", "%%")
+            lines.append(f'RequiresMountsFor="{word}"' if " " in word else f"RequiresMountsFor={word}")
+    return lines
 
 
 def read_mounts():
@@ -105,18 +130,24 @@ def is_optional(point, unit):
 
 def report_volumes(service, points):
     """Reports the first of the mount points that is missing, and the first that the service would start without."""
-    if point := find_unmounted(points):
-        fact("disk.unmounted", point)
+    fact_if_set("disk.unmounted", find_unmounted(points))
     if point := next((point for point in points if is_optional(point, service.boot_unit)), None):
         fact("disk.optional", f"{service.boot_unit} {point}")
 
 
 def require_volumes(points):
     if point := find_unmounted(points):
+        from shlex import quote
+
         refuse(
             f"{point} is not mounted on {os.uname().nodename.partition('.')[0]}: data would go to the wrong disk.",
-            "Stop whatever writes there, mount it, then try again. If it is no longer used, remove it from /etc/fstab.",
+            f"Stop whatever writes there, run systemctl start {quote(point)}, then try again. "
+            "If it is no longer used, remove it from /etc/fstab.",
         )
+
+
+def require_mounted(*paths):
+    require_volumes(find_volumes(*paths))
 
 
 def find_existing(path):
@@ -153,34 +184,65 @@ def report_disk(*directories):
     return max(used, key=used.get)
 
 
-def report_forecast(directory):
-    """Reports in how many days the directory's disk will be full, if the disk has been filling for at least an hour.
+def predict_full(point):
+    """Returns in how many seconds a file system will be full, or None unless it has been filling for at least an hour.
 
     The forecast assumes the rate since the moment at which the disk had the most room in the last 24 hours.
     """
-    point, now = find_mount_point(directory), int(time.time())
-    history = DISK_HISTORY + point.replace("/", "-")
+    history, now = DISK_HISTORY + point.replace("/", "-"), int(time.time())
     samples = [(int(at), int(kib)) for at, kib in re.findall(r"(\d+) (\d+)\n", read_text(history))]
     since, most = max(samples, key=lambda sample: sample[1], default=(now, 0))
+    free = most
     with suppress(OSError):
         disk = os.statvfs(point)
         free = disk.f_bavail * disk.f_frsize // 1024
-        if most > free and now - since >= HOUR:
-            fact("disk.forecast", f"{free * (now - since) // (most - free) // (24 * HOUR)} {point}")
         if not samples or now - samples[-1][0] >= HOUR:
             with open(history, "w") as file:
                 file.writelines(f"{at} {kib}\n" for at, kib in [*samples[-24:], (now, free)])
+    return free * (now - since) // (most - free) if most > free and now - since >= HOUR else None
+
+
+def report_forecast(*directories):
+    """Reports in how many days the first of these directories' file systems will be full, and its mount point."""
+    points = set(map(find_mount_point, directories))
+    if forecasts := [(seconds, point) for point in points if (seconds := predict_full(point)) is not None]:
+        seconds, point = min(forecasts)
+        fact("disk.forecast", f"{seconds // (24 * HOUR)} {point}")
+
+
+def report_paths(*paths):
+    """Reports all about the disks of these paths, which need not exist."""
+    fact_if_set("disk.unmounted", find_unmounted(find_volumes(*paths)))
+    report_disk(*paths)
+    report_forecast(*paths)
+
+
+def report_service_disks(service, *directories):
+    """Like `report_paths`, but with the service's own volumes too.
+
+    If we don't know which volumes an adopted service uses, we report all local volumes. We only do so while the
+    service is down, so that an unused volume causes no alert.
+    """
+    report_paths(*directories)
+    paths = service.data_paths if service.is_down() else service.mounted_paths
+    report_volumes(service, find_volumes(*directories, *paths))
+
+
+def require_writable(directory):
+    """Refuses a data directory whose volume is not mounted, or whose file system is read-only."""
+    require_mounted(directory)
+    if is_read_only(directory):
+        refuse(f"The file system of {directory} is read-only.", "Remount it, or check its disk.")
 
 
 def require_durable(directory):
-    """Refuses a data directory that is read-only, is in memory, or holds the data of a removed service."""
+    """Like `require_writable`, but also refuses a directory in memory, or with the data of a removed service."""
+    require_writable(directory)
     if removed := [name for name in list_names(directory) if re.fullmatch(r"removed-\d+T\d+Z", name)]:
         refuse(
             f"{directory}/{min(removed)} has the data of a removed service, which a new one could delete.",
             f"To use that data again, move it into {directory}. Otherwise move it off the volume. Then try again.",
         )
-    if is_read_only(directory):
-        refuse(f"The file system of {directory} is read-only.", "Remount it, or check its disk.")
     if (kind := read_mounts()[find_mount_point(directory)][0]) in ("tmpfs", "ramfs"):
         refuse(
             f"{directory} is in memory ({kind}), so a reboot would delete it.", "Mount a disk there, then try again."
@@ -197,11 +259,30 @@ def measure(directory):
 
 def require_space(directory, needed_bytes):
     """Refuses unless that many bytes, and at least 5%, are free on the file system of the directory."""
-    disk = os.statvfs(existing := find_existing(directory))
-    free, percent = disk.f_bavail * disk.f_frsize, 100 * disk.f_bavail // max(disk.f_blocks, 1)
+    existing, needed_bytes = find_existing(directory), int(needed_bytes)
+    # Unlike a system call, `df` can be given up if the file system hangs.
+    if not (sizes := re.search(r" (\d+) +\d+ +(\d+) +\S+ /", run("df", "-Pk", "--", existing) or "")):
+        refuse(f"Can't tell how much disk space is free for {directory}.", f"See df {existing} on the host.")
+    free, percent = int(sizes[2]) * 1024, 100 * int(sizes[2]) // max(int(sizes[1]), 1)
     if free < needed_bytes or percent < 5:
         refuse(
             f"Not enough disk space for {directory}: {free // MIB} MiB ({percent}%) free, "
-            f"{needed_bytes // MIB + 1} MiB and 5% needed.",
+            f"{-(-needed_bytes // MIB)} MiB and 5% needed.",
             f"Free some space on the file system of {existing} or enlarge it, then try again.",
         )
+
+
+def require_room(directory, size, fetched=0):
+    """Refuses unless `size` bytes of new data fit into a data directory, although the old data is kept beside it.
+
+    `fetched` is how many bytes of the new data first arrive beside the directory.
+    """
+    size = int(size)
+    if find_mount_point(directory) != directory:
+        require_space(directory, size)
+        return
+    # The directory is a mount point, so everything beside it is on the file system above.
+    old = measure(directory)
+    require_space(os.path.dirname(directory), old + int(fetched))
+    if size > old:
+        require_space(directory, size - old)
