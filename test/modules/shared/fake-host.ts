@@ -26,7 +26,7 @@ const STOPPED_CONTAINER = {
 /** Replaces the Python functions that ask the host. Every change of a service is only printed, as `ran <command>`. */
 export function fakeHost(host: FakeHost): NonNullable<RunOptions['python']> {
   const { listeners = [], processes = {}, containers = {}, unit = {}, adopted = {} } = host;
-  const details = Object.entries(containers).map(([name, own]) => [
+  const details = Object.entries(containers).map(([name, own]): [string, object] => [
     name,
     { ...STOPPED_CONTAINER, Id: name, Name: `/${name}`, ...own },
   ]);

@@ -93,7 +93,7 @@ ${python}`;
       expect([facts['disk.unmounted'], exitCode]).toEqual([undefined, 69]);
     });
 
-    it.each<[string, string, FakeHost, string?]>([
+    it.each<[string, string, FakeHost, string | undefined]>([
       ['a unit of ours', 'systemd|ours.service|', { unit: { RequiresMountsFor: '/run/ours /data/ours' } }, '/data'],
       ['an adopted unit', 'systemd|own.service|', stopped, '/data'],
       ['a container with a bind mount there', 'docker|cache|cache', mounting('/data/cache'), '/data'],

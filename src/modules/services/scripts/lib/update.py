@@ -106,7 +106,8 @@ def find_outdated(pending, running):
 
 
 def find_node(running):
-    ports = {int(port.partition(":")[0]) for port in INPUTS["node_ports"].split()}
+    # A word may also be a range such as 2379:2380, or a port such as 8472/udp, which no TCP listener has.
+    ports = set(map(int, re.findall(r"(?<!\S)(\d+)(?![\d/])", INPUTS["node_ports"])))
     names = [one.name for one in running if ports.intersection(one.ports) and one.name != "containerd.service"]
     return with_dependents(names, running) or refuse(
         f"No node is running on {INPUTS['host']}.", f"See services {INPUTS['host']}."

@@ -18,7 +18,8 @@ START_ERRORS = (
 )
 # Debian's unit sends the output to these files. The second file has the details, after a time and a process ID.
 LOG_FILES = ("/var/log/rabbitmq/rabbitmq-server.error.log", "/var/log/rabbitmq/rabbitmq-server.log")
-LOG_PREFIX = re.compile(r"[0-9-]+ [0-9:.+-]+ \[error\] <[0-9.]+> ?")
+# That file also repeats the summary of the first file. The summary keeps its prefix, so that it can't hide the details.
+LOG_PREFIX = re.compile(r"(?i)[0-9-]+ [0-9:.+-]+ \[error\] <[0-9.]+>(?! *(ERROR|Error during startup): )")
 
 
 def diagnose(node):
