@@ -8,11 +8,11 @@ import { runShell } from '../shell.ts';
 const MEMBERS = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
 
 /** Prints the role and the data directory of a stopped container with this command line, and a mount at /data. */
-const SHOW = `from service import Container
+const SHOW = `from container import Container
 from settings import find_data_directory, get_primary, read_settings
 def show(mount, *arguments):
     mounts = [{"Destination": "/data", "Source": mount}]
-    service = Container("redis", {"Path": "redis-server", "Args": arguments, "Mounts": mounts, "Config": {"WorkingDir": "/data"}})
+    service = Container("redis", details={"Path": "redis-server", "Args": arguments, "Mounts": mounts, "Config": {"WorkingDir": "/data"}})
     settings = read_settings(service)
     print("unknown" if settings is None else get_primary(settings), find_data_directory(service, settings))`;
 
