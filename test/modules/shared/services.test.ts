@@ -124,3 +124,16 @@ describeWithPython()('the restart of a container that bootstraps a cluster', () 
     ]);
   });
 });
+
+describeWithPython()('the services of a node that a rolling restart takes', () => {
+  it("are those on the node's TCP ports, whatever other ports the node has", async () => {
+    const find = `def find(ports):
+    from listing import Listed
+    INPUTS["node_ports"] = ports
+    owners = {"k3s": 6443, "etcd": 2379, "other": 8472}
+    return find_node([Listed(name, "docker", "running", ports=[port]) for name, port in owners.items()])`;
+    const options = { module: 'services', needs: ['lib.sh', 'python.sh', 'update.py'], python: { 'update.py': find } };
+    const { output } = await runShell(`run_python update.find '8472/udp 6443 2379:2380'`, options);
+    expect(output).toBe('k3s\netcd\n');
+  });
+});
