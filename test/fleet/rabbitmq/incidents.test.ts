@@ -111,7 +111,7 @@ describe('incidents of RabbitMQ', () => {
     expect(await control('queue-01', 'show -p ActiveState --value')).toBe('inactive\n');
     await control('queue-02', 'stop');
     await verdict(String.raw`down: RabbitMQ is stopped on queue-02 \[repair rabbitmq\]`);
-    expect(await readRefusal(real, 'deploy rabbitmq')).toContain('the cluster that it must join has paused');
+    expect(await readRefusal(real, 'deploy rabbitmq')).toContain('join while other nodes are out of service');
     await control('queue-03', 'stop');
     expect(await readRefusal(real, 'deploy rabbitmq')).toContain(
       'stopped on every node, and at least one node has data',

@@ -91,7 +91,10 @@ preflight_cluster() {
   if [[ -n $PARTNER && ($PARTNER != "$HOST" || ($IS_NEW == no && -e $JOINING)) ]]; then MEMBERSHIP=$(run_python life_cycle.ask_membership "$PARTNER"); fi
   case $MEMBERSHIP:$IS_NEW:$PARTNER in
     member:no:?*) if [[ -e $JOINING ]]; then MEMBERSHIP=unfinished; fi ;;
-    member:yes:) refuse "This host has no data, and it can't join while other nodes are out of service." "See status rabbitmq." ;;
+    member:yes:)
+      refuse "This host has no data, and it can't join while other nodes are out of service." \
+        "Bring them back. Type repair rabbitmq to start the stopped nodes that have data."
+      ;;
     member:yes:"$HOST") run_python system.require_alone "$CLUSTER_PORT" "$ADDRESS" "${SERVER_ADDRESSES[@]}" ;;
     member:yes:*) MEMBERSHIP=former ;;
     stranger:no:*) preflight_join ;;
