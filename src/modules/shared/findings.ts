@@ -43,7 +43,7 @@ export const unknown = (text: string): Finding => ({ answer: 'unknown', text });
 /** A failure that explains the module's other ones. */
 export const cause = (text: string, details?: Details): Finding => fail(text, { isCause: true, ...details });
 
-/** The values from which a check warns, and from which it fails. */
+/** The two limits of a check. It warns from the first limit on, and fails from the second limit on. */
 export interface Limits {
   warn: number;
   fail: number;

@@ -34,7 +34,7 @@ list_software() {
     xargs -d '\n' realpath -ms -- | sort -u
 }
 
-# hash_software <files>: changes with each of the files, and with the service's image and settings.
+# hash_software <files>: prints a hash that changes whenever one of the files, or the service's image or settings, has changed.
 hash_software() {
   {
     in_service xargs stat -Lc '%n %s %Y' <<<"$1" | grep -v '^/etc/ld.so.cache '
