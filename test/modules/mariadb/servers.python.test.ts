@@ -199,6 +199,12 @@ describeWithPython()('a deploy of MariaDB', () => {
     fake('mariadb', 'echo ERROR 2002 >&2; exit 1');
     const deploy = (mode: 'check' | 'apply') => runScript('proxysql/deploy-account.sh', { mode });
     expect(await deploy('check')).toMatchObject({ exitCode: 0, changes: ['account keybuzz_monitor predicted'] });
-    expect((await deploy('apply')).facts.reason).toBe("Root can't log in to MariaDB on this host.");
+    expect((await deploy('apply')).facts.reason).toBe('MariaDB does not accept queries on this host.');
+  });
+
+  it("predicts the applications' user on a node that is still joining, because the deploy waits for that node", async () => {
+    fake('mariadb', `if grep -q ' from '; then echo 'ERROR 1047 (08S01)' >&2; exit 1; fi`);
+    const ran = await run('deploy-cluster.sh', { mode: 'check', inputs: { FIRST_NODE: '' } });
+    expect(ran).toMatchObject({ exitCode: 0, changes: ['account erpnext predicted'] });
   });
 });

@@ -13,6 +13,8 @@ BACKUP_USER = "keybuzz_backup"
 HASH_FILE = "/var/lib/keybuzz/mariadb.backup-hash"
 # The order is that of `show grants`. A view that calls a function can't be dumped without EXECUTE.
 BACKUP_PRIVILEGES = "SELECT, EXECUTE, REPLICATION SLAVE, BINLOG MONITOR, SHOW VIEW, EVENT, TRIGGER"
+# A node that is joining its cluster admits clients, but returns this error for every query that reads a table.
+NOT_READY = "1047"
 
 
 def hash_password(password):
@@ -26,14 +28,17 @@ def print_hash(secret):
 
 
 def log_in():
-    """Returns the node if root can log in. Only a preview may get None, because the same run may install MariaDB."""
+    """Returns the node if root can read its accounts.
+
+    Only a preview may get None, because earlier steps of the same run start the node and wait until it is in sync.
+    """
     node = find_node()
-    if (reply := node.ask_root("select 1")).is_ok:
+    if (reply := node.ask_root("select 1 from mysql.user limit 1")).is_ok:
         return node
-    if reply.number.startswith("1"):
+    if reply.number.startswith("1") and reply.number != NOT_READY:
         refuse(f"MariaDB on this host refuses root: {reply.error}.", "See status mariadb.")
     if applying():
-        fail("Root can't log in to MariaDB on this host.", "See status mariadb, and journalctl -u mariadb on the host.")
+        fail("MariaDB does not accept queries on this host.", "See status mariadb, and journalctl -u mariadb on the host.")
     return None
 
 
@@ -86,7 +91,8 @@ def ensure_application(network, first_node):
 def ensure_backup_user(address):
     """Lets the backup host at this address read all databases."""
     node = log_in() or refuse(
-        f"MariaDB is not running on {INPUTS['host']}.", "Start it, or add mariadb to backup.exclude in platform.yaml."
+        f"MariaDB does not accept queries on {INPUTS['host']}.",
+        "See status mariadb, or add mariadb to backup.exclude in platform.yaml.",
     )
     account, hashed = f"'{BACKUP_USER}'@'{address}'", read_text(HASH_FILE).strip()
     grants = [row[0] for row in node.ask_root(f"show grants for {account}").rows]
