@@ -139,7 +139,8 @@ preflight() {
 ensure_node_files() {
   ensure_file "$RABBITMQ_COOKIE" 0400 rabbitmq:rabbitmq erlang_cookie
   ensure_file "$ENVIRONMENT_FILE" 0644 root:root rabbitmq_environment
-  ensure_file "$PLUGINS_FILE" 0644 root:root enabled_plugins
+  # Each update of the package gives this file to rabbitmq. With another owner, the next deploy would ask for a restart.
+  ensure_file "$PLUGINS_FILE" 0644 rabbitmq:rabbitmq enabled_plugins
   ensure_file "$RABBITMQ_FILE" 0640 root:rabbitmq rabbitmq_configuration
 }
 
