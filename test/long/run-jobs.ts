@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, closeSync, mkdtempSync, openSync, readFileSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { projectFile } from '../../src/core/project-file.ts';
@@ -11,7 +11,7 @@ import { inNamespace } from '../fleet/host/network.ts';
 import { withNiceness, must } from '../fleet/host/process.ts';
 import { fleetSettings, type FleetSettings } from '../fleet/host/settings.ts';
 import type { Job } from './jobs.ts';
-import { runSideBySide, type Cost } from './schedule.ts';
+import { readCapacity, runSideBySide, type Cost } from './schedule.ts';
 
 /** A job that has run, with what it has cost this time. */
 export interface Ended extends Cost {
@@ -110,6 +110,7 @@ export async function runJobs(
   jobs: readonly (Job & Cost)[],
   signal: AbortSignal,
   onEnd: (ended: Ended) => void,
+  capacity = readCapacity(),
 ): Promise<Ended[]> {
   // Otherwise each of the first jobs would build the program.
   await must(['npm', 'run', '--silent', '--prefix', projectFile(''), 'prepare']);
@@ -118,7 +119,7 @@ export async function runJobs(
   tell(`The output of each file is in ${logs}.`);
   const all: Ended[] = [];
   const busy = new Set<number>();
-  await runSideBySide(jobs, { cores: availableParallelism(), signal }, async (job) => {
+  await runSideBySide(jobs, { ...capacity, signal }, async (job) => {
     let slot = 1;
     while (busy.has(slot)) slot += 1;
     busy.add(slot);
