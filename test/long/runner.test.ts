@@ -51,12 +51,17 @@ describe('the files of test:long', () => {
 
 describe('the schedule on two cores', () => {
   const job = (name: string, seconds: number, cores: number) => ({ name, seconds, cpuSeconds: seconds * cores });
-  const machine = { cores: 2, signal: new AbortController().signal };
+  const machine = { cores: 2, jobsMax: 4, signal: new AbortController().signal };
 
   it('runs a job that needs the whole machine alone, and up to four jobs that mostly wait', () => {
-    expect(estimateSeconds([job('a', 60, 2), job('b', 60, 0.1)], 2)).toBe(120);
+    expect(estimateSeconds([job('a', 60, 2), job('b', 60, 0.1)], machine)).toBe(120);
     const waiting = ['a', 'b', 'c', 'd', 'e'].map((name) => job(name, 60, 0.1));
-    expect([estimateSeconds(waiting.slice(1), 2), estimateSeconds(waiting, 2)]).toEqual([60, 120]);
+    expect([estimateSeconds(waiting.slice(1), machine), estimateSeconds(waiting, machine)]).toEqual([60, 120]);
+  });
+
+  it('runs fewer jobs at once than the cores allow if the limit is lower', () => {
+    const waiting = ['a', 'b', 'c'].map((name) => job(name, 60, 0.1));
+    expect(estimateSeconds(waiting, { ...machine, jobsMax: 2 })).toBe(120);
   });
 
   it('fills the cores that a long job leaves with the next jobs that fit', async () => {
