@@ -38,7 +38,10 @@ def log_in():
     if reply.number.startswith("1") and reply.number != NOT_READY:
         refuse(f"MariaDB on this host refuses root: {reply.error}.", "See status mariadb.")
     if applying():
-        fail("MariaDB does not accept queries on this host.", "See status mariadb, and journalctl -u mariadb on the host.")
+        fail(
+            "MariaDB does not accept queries on this host.",
+            "See status mariadb, and journalctl -u mariadb on the host.",
+        )
     return None
 
 
