@@ -23,17 +23,17 @@ def execute(command, stdin="", seconds=10, stderr=subprocess.PIPE):
 
     As in a shell, the status is 124 after a timeout, and 127 if the program is missing.
     """
+    # Python's own timeout would only kill the first process. What a wrapper such as rabbitmqctl has started would stay,
+    # and each round of checks would add more. `timeout` ends the whole process group.
+    limit = [] if seconds is None else ["timeout", "--kill-after=1", str(seconds)]
+    data = stdin.encode(errors="surrogateescape")
     try:
-        data = stdin.encode(errors="surrogateescape")
-        result = subprocess.run(
-            command, input=data, stdout=subprocess.PIPE, stderr=stderr, timeout=seconds, check=False
-        )
-        status = result.returncode
-    except subprocess.TimeoutExpired as timeout:
-        result, status = timeout, TIMED_OUT
+        result = subprocess.run([*limit, *command], input=data, stdout=subprocess.PIPE, stderr=stderr, check=False)
     except OSError as error:
         return MISSING, "", str(error)
-    return status, (result.stdout or b"").decode(errors="replace"), (result.stderr or b"").decode(errors="replace")
+    # If the program ignores SIGTERM, `timeout` sends SIGKILL to the group, and dies of that signal itself.
+    status = TIMED_OUT if limit and result.returncode == -9 else result.returncode
+    return status, result.stdout.decode(errors="replace"), (result.stderr or b"").decode(errors="replace")
 
 
 def run(*command, seconds=10):
