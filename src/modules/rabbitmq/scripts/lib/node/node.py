@@ -14,6 +14,8 @@ OWN_DATA = "/opt/keybuzz/rabbitmq/data"
 ENVIRONMENT_FILE = "/etc/rabbitmq/rabbitmq-env.conf"
 # A node waits this long for the other nodes: mnesia_table_loading_retry_limit times its timeout.
 BOOT_SECONDS = 300
+# rabbitmqctl starts an Erlang VM, which can take over 10 s on a busy host. The status script has 30 s.
+CTL_SECONDS = 20
 
 
 class Node:
@@ -40,7 +42,7 @@ class Node:
     def have_replicas_stopped(self):
         """A full disk ends all queue replicas of a node for good, but the node's API still lists them as online."""
         question = ["rabbitmqctl", "eval", "whereis(ra_log_wal)."]
-        return listens(AMQP_PORT) and self.service.execute(question)[1].strip() == "undefined"
+        return listens(AMQP_PORT) and self.service.execute(question, seconds=CTL_SECONDS)[1].strip() == "undefined"
 
 
 def start_if_stopped():
