@@ -139,7 +139,8 @@ preflight() {
 ensure_node_files() {
   ensure_file "$RABBITMQ_COOKIE" 0400 rabbitmq:rabbitmq erlang_cookie
   ensure_file "$ENVIRONMENT_FILE" 0644 root:root rabbitmq_environment
-  # Each update of the package gives this file to rabbitmq. With another owner, the next deploy would ask for a restart.
+  # Each package update makes the user rabbitmq the owner of this file. If we wanted another owner, the next deploy
+  # would change the file, and status would ask for a needless restart.
   ensure_file "$PLUGINS_FILE" 0644 rabbitmq:rabbitmq enabled_plugins
   ensure_file "$RABBITMQ_FILE" 0640 root:rabbitmq rabbitmq_configuration
 }

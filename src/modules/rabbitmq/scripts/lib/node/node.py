@@ -14,7 +14,7 @@ OWN_DATA = "/opt/keybuzz/rabbitmq/data"
 ENVIRONMENT_FILE = "/etc/rabbitmq/rabbitmq-env.conf"
 # A node waits this long for the other nodes: mnesia_table_loading_retry_limit times its timeout.
 BOOT_SECONDS = 300
-# rabbitmqctl starts an Erlang VM, which can take over 10 s on a busy host. The status script has 30 s.
+# rabbitmqctl can take over 10 s on a busy host. This limit must stay below the timeout of the status script (30 s).
 CTL_SECONDS = 20
 
 
