@@ -1,14 +1,15 @@
 import { quote } from '../../../src/core/quote.ts';
 import { runShell, type Ran } from '../shell.ts';
 
-/** Objects by resource, such as `pods`; and `log`, the text of every pod's log. */
+/** Objects by resource, such as `pods`. `log` is the text of every pod's log, unless there is a `kubeletError`. */
 export type Objects = Record<string, object[] | string>;
 
 const FAKE_API = `import json, sys, api
 OBJECTS = json.load(sys.stdin)
 api.list_objects = lambda resource, *_, **query: OBJECTS.get(resource, [])
 api.read = lambda resource, _, name: next((one for one in api.list_objects(resource) if one["metadata"]["name"] == name), {})
-api.send = lambda *_: OBJECTS.get("log", "")
+LOG = "".join(f"2027-01-10T05:07:08.076636000Z {line}" for line in OBJECTS.get("log", "").splitlines(keepends=True))
+api.send = lambda *_: OBJECTS.get("kubeletError", LOG)
 from script import fact
 import app_status, ingress, logs, registry, rollout, traffic, workloads
 app = workloads.read_app("shop/api")`;

@@ -112,6 +112,15 @@ describeWithPython()("a pod's log", () => {
     expect(await readLog(log)).toBe('[REDACTED] ready [REDACTED]');
   });
 
+  it.each([
+    'unable to retrieve container logs for containerd://d5d738df',
+    'failed to try resolving symlinks in path "/var/log/pods/shop_one/web/1.log"',
+  ])("is unknown if the kubelet answers '%s'", async (kubeletError) => {
+    const pods = [{ metadata: buildMetadata('one'), spec: {} }];
+    const { output } = await runPython('print(logs.read_log(OBJECTS["pods"][0], "web"))', { kubeletError, pods });
+    expect(output.trim()).toBe('None');
+  });
+
   it('is cut between words, since a part of a password would not be redacted', async () => {
     expect(await readLog(`${'word '.repeat(55)}"postgres://app:${'secret'.repeat(5)}@db"`)).toMatch(/word "\.\.\.$/);
   });

@@ -17,6 +17,7 @@ LINE_LENGTH_MAX = 300
 HIDDEN_LENGTH_MIN = 6
 
 PARTS = (r":(?!//)(\S+)@", r"""[=:] *["']?([^\s"',;&]+)""", r"(?:^|[,;]) *([^\s,;]+)(?=[,;]|$)")
+TIMESTAMP = re.compile(r"^\d{4}-\d\d-\d\dT\S+ ", re.M)
 ESCAPES = re.compile(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b-\x1f]")
 # The last lines of a log may begin or end within a key.
 PRIVATE_KEY = re.compile(
@@ -76,13 +77,15 @@ def shorten(line):
 def read_log(pod, container, is_previous=False):
     """The last lines of a container's log; None if they can't be read."""
     namespace = pod["metadata"]["namespace"]
-    query = {"container": container, "tailLines": LINES, "previous": json.dumps(is_previous)}
+    query = {"container": container, "tailLines": LINES, "previous": json.dumps(is_previous), "timestamps": "true"}
     try:
         text = api.send("GET", api.locate("pods", namespace, f"{get_name(pod)}/log", **query))
-        # The kubelet reports a deleted container with status 200.
-        if text.startswith("unable to retrieve container logs for "):
+        # The kubelet sends its own errors with status 200, for example when it has just deleted the container.
+        # Only the container's lines have a timestamp.
+        if text and not TIMESTAMP.match(text):
             return None
-        return list(map(shorten, hide_values(text, pod["spec"], namespace).splitlines()))[-LINES:]
+        printed = TIMESTAMP.sub("", text)
+        return list(map(shorten, hide_values(printed, pod["spec"], namespace).splitlines()))[-LINES:]
     except api.ApiError:
         return None
 
