@@ -44,9 +44,11 @@ export async function answerTo(typed: string, url: string): Promise<string> {
     const { messages: before } = await page.seen(({ connections }) => connections > 0);
     const done = await page.act({ do: 'write', channel: 'C0OPS', text: typed });
     if (done.type === 'answer' && done.error !== undefined) throw new Error(done.error);
-    // An interim reply has no blocks.
+    // Two interim replies may come first. One has no blocks. The bot sends the other if a busy worker is silent for 4 s.
     const find = ({ messages }: Seen) =>
-      messages.C0OPS?.slice(before.C0OPS?.length).find(({ isEphemeral, blocks }) => isEphemeral && blocks.length > 0);
+      messages.C0OPS?.slice(before.C0OPS?.length).find(
+        ({ isEphemeral, blocks, text }) => isEphemeral && blocks.length > 0 && text !== 'No worker is responding',
+      );
     return find(await page.seen((seen) => find(seen) !== undefined))?.text ?? '';
   } finally {
     await page.close();
