@@ -20,8 +20,8 @@ evaluated() { printf 'evaluated %s:%s\n' "${BASH_SOURCE[${1:-1}]#"$HOSTILE_DIREC
 # except from within itself, and replies in place of anything else.
 call() {
   if declare -F -- "$1" >/dev/null; then
-    # With all branches, a script passes a list to a function although the list is empty. Bash stops if the function then uses
-    # its missing argument as the key of an array.
+    # When every branch runs, a script may pass an empty list to a function. Bash would stop if that function used its
+    # missing argument as the key of an array, so the function gets a dummy argument.
     if [[ $HOSTILE_WAY == branches && $# == 1 ]]; then set -- "$1" 1; fi
     if [[ $1 != "${FUNCNAME[1]}" ]]; then "$@"; fi
     local HOSTILE_STATUS=$?
