@@ -114,11 +114,12 @@ export function readCluster(site: Site<'servers' | 'proxies'>, reports: readonly
 export type Cluster = ReturnType<typeof readCluster>;
 
 /** Chooses the node that a failover or drill takes out, which is the one writer of both proxies. */
-export function chooseWriter({ targets: [writer = '', ...others], nodes }: Cluster): Choice | Refusal {
+export function chooseWriter({ targets: [writer = '', ...others], nodes, admins }: Cluster): Choice | Refusal {
   const host = nodes.get(writer);
   if (host !== undefined && others.length === 0) return { hosts: [host] };
-  return {
-    reason: "The proxies don't route to the same node, so there can be no failover.",
-    fix: 'Type `status proxysql` to see all checks.',
-  };
+  const withoutWriter = admins.find(({ writers }) => writers.length === 0);
+  const obstacle = withoutWriter
+    ? `The proxy on ${withoutWriter.host.name} reports no writer`
+    : "The proxies don't route to the same node";
+  return { reason: `${obstacle}, so there can be no failover.`, fix: 'Type `status proxysql` to see all checks.' };
 }

@@ -186,7 +186,7 @@ export function describeProxysql(open: () => LiveDeployment): void {
     itLong('refuses in the plan while the other proxy is down', async () => {
       await on('proxysql-02', 'systemctl stop proxysql');
       const refused = await real.when(await real.run('operator', 'drill proxysql'), hasStopped);
-      expect(describeOutcome(refused)).toMatch(/The proxy 10\.0\.0\.174 can't reach MariaDB/);
+      expect(describeOutcome(refused)).toMatch(/The proxy on proxysql-02 reports no writer/);
       expect((await real.events(refused)).map(({ type }) => type)).not.toContain('approval.requested');
       await on('proxysql-02', 'systemctl start proxysql');
       await untilHealthy();
