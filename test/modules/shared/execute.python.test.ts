@@ -24,6 +24,19 @@ describeWithPython()("a program that a host's Python runs", () => {
     expect(output).toBe('124 ended');
   });
 
+  it('gets no time limit if it asks systemd, so that a busy host does not seem to have no units', async () => {
+    // This `timeout` expires at once, as any limit would on a host that is busy enough.
+    const output = await runInSystem(
+      'import pathlib, tempfile',
+      'tools = tempfile.TemporaryDirectory()',
+      'scripts = {pathlib.Path(tools.name, "timeout"): "exit 124", pathlib.Path(tools.name, "systemctl"): "echo Id=a"}',
+      'for path, line in scripts.items(): path.write_text(f"#!/bin/sh\\n{line}"); path.chmod(0o700)',
+      'os.environ["PATH"] = tools.name',
+      'print(show_unit("a", "Id")["Id"])',
+    );
+    expect(output).toBe('a');
+  });
+
   it('has the status 127 if it is missing, with or without a time limit', async () => {
     const statuses = 'print([execute(["no-such-program"], seconds=limit)[0] for limit in (1, None)])';
     expect(await runInSystem(statuses)).toBe('[127, 127]');

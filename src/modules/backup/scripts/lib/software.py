@@ -32,7 +32,7 @@ def list_settings(identity):
     finds = (
         ["find", path, "-type", "f", "-exec", "sha256sum", "--", "{}", "+"] for path in list_configuration(service)
     )
-    hashes = sorted(line for find in finds for line in execute(find, seconds=None)[1].splitlines())
+    hashes = sorted(line for find in finds for line in execute(find)[1].splitlines())
     return [details["Image"], details["Args"], details["Config"]["Env"], details["HostConfig"]["Binds"], *hashes]
 
 

@@ -32,7 +32,7 @@ class Process(NamedTuple):
 
 
 def read_output(*command):
-    return execute(command, seconds=None)[1]
+    return execute(command)[1]
 
 
 def read_process(pid):

@@ -200,7 +200,7 @@ class UnitNode(Node):
 
     def run_server(self, options, stdin="", directory=None):
         """Runs the node's `mariadbd` until it ends. The server can also use `directory`."""
-        return execute(["mariadbd", "--user=mysql", *options], stdin, seconds=None)
+        return execute(["mariadbd", "--user=mysql", *options], stdin)
 
     def read_version(self):
         """Returns the output of `mariadbd --version`."""
@@ -278,7 +278,7 @@ class ContainerNode(Node):
         mount = ["--volume", f"{directory}:{directory}"] if directory else []
         docker_options = ["--interactive", "--user", "{}:{}".format(*self.owner), *mount]
         command = self.service.build_twin_command(self.TWIN, docker_options, [*self.SERVER, *kept, *options])
-        return execute(command, stdin, seconds=None)
+        return execute(command, stdin)
 
     def read_version(self):
         return run(*self.service.build_twin_command(self.TWIN, [], [*self.SERVER, "--version"]), seconds=120) or ""

@@ -52,7 +52,7 @@ class Node:
                 opened = f"/proc/{os.getpid()}/fd/{os.open(kept, os.O_DIRECTORY | os.O_NOFOLLOW)}"
             except OSError as error:
                 fail(f"Could not create {kept}: {error.strerror}.", "Check its disk, then resume the run.")
-            if run(*command, opened, "--", *files, seconds=None) is None:
+            if run(*command, opened, "--", *files) is None:
                 fail(f"Could not keep the files of Redis in {kept}.", "Check its disk, then resume the run.")
         if found := self.list_kept(prefix):
             fact("kept-data", ", ".join(found))

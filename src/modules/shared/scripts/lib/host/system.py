@@ -18,10 +18,12 @@ TIMED_OUT = 124
 MISSING = 127
 
 
-def execute(command, stdin="", seconds=10, stderr=subprocess.PIPE):
-    """Returns the program's exit status, its output and its errors. With `seconds=None`, there is no timeout.
+def execute(command, stdin="", seconds=None, stderr=subprocess.PIPE):
+    """Returns the program's exit status, its output and its errors.
 
-    As in a shell, the status is 124 after a timeout, and 127 if the program is missing.
+    As in a shell, the status is 124 after a timeout, and 127 if the program is missing. Only set `seconds` for a
+    question to a service that may hang. The host's own tools get no timeout, because a late answer from a busy host
+    would read like "no". The worker's timeout for the whole script still applies, and its result is unknown.
     """
     # Python's own timeout would only kill the first process. What a wrapper such as rabbitmqctl has started would stay,
     # and each round of checks would add more. `timeout` ends the whole process group.
@@ -36,15 +38,15 @@ def execute(command, stdin="", seconds=10, stderr=subprocess.PIPE):
     return status, result.stdout.decode(errors="replace"), (result.stderr or b"").decode(errors="replace")
 
 
-def run(*command, seconds=10):
-    """Returns the program's output, which includes its errors. Returns None if the program doesn't succeed in time."""
+def run(*command, seconds=None):
+    """Returns the program's output, which includes its errors. Returns None if the program doesn't succeed."""
     status, output, _ = execute(command, seconds=seconds, stderr=subprocess.STDOUT)
     return output if status == 0 else None
 
 
 def try_change(*command):
-    """Runs a program without a timeout, and returns True if it succeeds. The program's errors go into the run log."""
-    status, _, errors = execute(command, seconds=None)
+    """Runs a program, and returns True if it succeeds. The program's errors go into the run log."""
+    status, _, errors = execute(command)
     show_reply(errors)
     return status == 0
 
@@ -143,7 +145,7 @@ def is_of_user(pid):
 @cache
 def list_listeners():
     """Returns the TCP port, the program and the PID of each process that listened when the script first asked."""
-    output = run("ss", "--no-header", "--listening", "--tcp", "--numeric", "--processes", seconds=None) or ""
+    output = run("ss", "--no-header", "--listening", "--tcp", "--numeric", "--processes") or ""
     sockets = re.findall(r"(?m)^(?:\S+ +){3}\S+:(\d+) (.*)", output)
     return [(int(port), name, int(pid)) for port, rest in sockets for name, pid in SOCKET_PROCESS.findall(rest)]
 

@@ -252,7 +252,7 @@ def require_durable(directory):
 def measure(directory):
     """Returns the bytes that a directory uses on its disk."""
     # `du` fails if a file is damaged or has just been deleted, but it still prints the total of the other files.
-    _, output, _ = execute(["du", "--summarize", "--block-size=1", "--", directory], seconds=None)
+    _, output, _ = execute(["du", "--summarize", "--block-size=1", "--", directory])
     size = re.match(r"\d+", output)
     return int(size[0]) if size else refuse(f"Can't measure {directory}.", "Check its disk.")
 
