@@ -81,7 +81,7 @@ def read_log(pod, container, is_previous=False):
     try:
         text = api.send("GET", api.locate("pods", namespace, f"{get_name(pod)}/log", **query))
         # The kubelet sends its own errors with status 200, for example when it has just deleted the container.
-        # The query asks for a timestamp before each line of the log, so an answer without one is such an error.
+        # We ask for a timestamp before each log line, so an answer without a timestamp is an error from the kubelet.
         if text and not TIMESTAMP.match(text):
             return None
         printed = TIMESTAMP.sub("", text)
